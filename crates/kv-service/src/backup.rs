@@ -2,7 +2,7 @@
 
 use bytes::{Buf, Bytes};
 use kv_store::api::{Backup, BackupPart, BackupPlace};
-use raft_core::{LogIndex, LogPosition, Raft, Term};
+use raft_core::{LogIndex, LogPosition, Term};
 use raft_node::{CopyCursor, StateCopy};
 use raft_storage::SnapshotPlace;
 
@@ -30,7 +30,7 @@ pub(crate) fn request_part(mut request: ClientRequest, part: BackupPart, context
 /// Asks the node for the first piece.
 pub(crate) fn request_start(mut request: ClientRequest, covers: Option<LogIndex>, context: &mut Context<'_, '_>) {
     // If the answer is a piece, it is of the snapshot that is the latest now.
-    let label = context.node.replica.raft().and_then(Raft::snapshot).map(log_copy::label).map(Box::new);
+    let label = context.node.snapshot().map(log_copy::label).map(Box::new);
     request.read = Some(PendingRead::BackupStart { preface_bytes: None, label });
     context.node.copy_state(context.now, Waiting::Client(request), covers);
 }

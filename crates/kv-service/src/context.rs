@@ -44,7 +44,7 @@ impl<'a, 'n> Context<'a, 'n> {
     }
 
     pub(crate) const fn cluster_time(&self) -> Stamp {
-        Stamp(self.node.replica.cluster_time().0)
+        Stamp(self.node.cluster_time().0)
     }
 
     pub(crate) fn reply(&mut self, id: RequestId, body: Result<ResponseBody, RequestError>) {

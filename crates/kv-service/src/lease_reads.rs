@@ -54,7 +54,7 @@ impl LeaseReads {
             return false;
         }
         self.examined = 0;
-        let holds = context.node.replica.lease(context.now);
+        let holds = context.node.lease(context.now);
         let mut has_requested = false;
         for LeaseRead { request, result, term } in std::mem::take(&mut self.unconfirmed) {
             if holds == Some(term) {

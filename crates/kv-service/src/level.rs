@@ -31,17 +31,17 @@ pub(crate) fn check_level(level: u32, features: &str, node: &mut Node<'_>) -> Re
         return Ok(());
     }
     let is_lasting = |reason| matches!(reason, LevelBlockedReason::Unsupported | LevelBlockedReason::Held);
-    let mut blocked = node.replica.level_blocked();
+    let mut blocked = node.level_blocked();
     // A member that only blocks a higher level is not in the way.
     blocked.retain(|one| one.allows < level || !is_lasting(one.reason));
     let names: Vec<_> = blocked.iter().map(|one| format!("node {} ({})", one.by.as_u64(), one.reason.name())).collect();
     let names = if names.is_empty() { "the next comparison of states".to_owned() } else { names.join(", ") };
     let message = format!("{features} need feature level {level}, which waits for {names}; see `raftctl status`");
     // A node without a leader may be cut off or removed, and the others at the level by now: its client tries them.
-    if node.replica.leader().is_some() && blocked.iter().any(|one| is_lasting(one.reason)) {
+    if node.leader().is_some() && blocked.iter().any(|one| is_lasting(one.reason)) {
         return Err(rejection(RequestErrorKind::NotReady, message));
     }
     // A new cluster need not wait for its first regular comparison. Clients retry after this kind.
-    node.replica.compare_states_soon();
+    node.compare_states_soon();
     Err(rejection(RequestErrorKind::NoLeader, message))
 }

@@ -18,14 +18,14 @@ pub struct Archivers {
 impl Archivers {
     /// Serves a request whose linearizable read is ready.
     pub(crate) fn serve(&mut self, request: LogRequest, context: &mut Context<'_, '_>) -> LogReply {
-        let applied = context.node.replica.applied_index();
+        let applied = context.node.applied_index();
         self.requests += 1;
         // An archive that is ahead has another history, and must not silence the alert.
         if request.stored <= applied.0 {
             self.stored_index = self.stored_index.max(request.stored);
         }
 
-        let found = match context.node.replica.copy_log(request.after.map_or(applied, LogIndex)) {
+        let found = match context.node.copy_log(request.after.map_or(applied, LogIndex)) {
             LogCopy::Entries(previous, entries) => {
                 let last = entries.last().map_or(previous.position, |last| last.position);
                 let machine = context.node.machine();
@@ -41,7 +41,7 @@ impl Archivers {
             LogCopy::Gone => FoundLog::Gone,
         };
         LogReply {
-            cluster: context.node.replica.cluster().map_or(0, |cluster| cluster.0),
+            cluster: context.node.cluster().map_or(0, |cluster| cluster.0),
             applied: applied.0,
             leader_time: context.node.leader_time(context.now).map(|time| time.0),
             found,

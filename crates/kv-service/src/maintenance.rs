@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use kv_store::{ClusterCommand, DEFAULT_QUOTA_BYTES, KvStore, Policy, Stamp};
-use raft_core::{ClusterTime, Instant, Raft};
+use raft_core::{ClusterTime, Instant};
 use raft_node::Answer;
 
 use crate::context::Node;
@@ -78,13 +78,13 @@ impl Maintenance {
     /// Proposes what is due. Returns whether it did.
     pub(crate) fn propose_due(&mut self, now: Instant, policy: &Policy, node: &mut Node<'_>) -> bool {
         // The time that the proposal will be stamped with: what is due by then is done by it.
-        let time = node.leader_time(now).filter(|_| self.former_policy.is_none() || has_applied_earlier_terms(node));
+        let time = node.leader_time(now).filter(|_| self.former_policy.is_none() || node.has_applied_earlier_terms());
         self.is_leader = time.is_some();
         let Some(time) = time.filter(|_| self.pending_commands == 0 && now >= self.next_check) else { return false };
         self.next_check = now.after(INTERVAL);
         // A follower that waits for the feature level cannot tell the leader.
-        if time < NEW_CLUSTER && node.machine().feature_level() < node.replica.supported_feature_levels().supported {
-            node.replica.compare_states_soon();
+        if time < NEW_CLUSTER && node.machine().feature_level() < node.supported_feature_levels().supported {
+            node.compare_states_soon();
         }
         let store = node.machine().store();
         // A shared quota may move in every round, so it is proposed beside the rest. Otherwise leases would not expire meanwhile.
@@ -121,13 +121,4 @@ impl Maintenance {
     pub(crate) fn next_wakeup(&self) -> Option<Instant> {
         (self.is_leader && self.pending_commands == 0).then_some(self.next_check)
     }
-}
-
-/// Until then a new leader does not know the cluster's quota.
-pub(crate) fn has_applied_earlier_terms(node: &Node<'_>) -> bool {
-    let has_applied = |raft: &Raft| {
-        let next = raft.log().position(node.replica.applied_index().next());
-        next.is_none_or(|next| next.term == raft.term())
-    };
-    node.replica.raft().is_some_and(has_applied)
 }

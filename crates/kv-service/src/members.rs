@@ -47,7 +47,7 @@ fn notes(memory: Option<NodeMemory>, node: &Node<'_>) -> ClusterNotes {
     ClusterNotes {
         roster: store.roster().clone(),
         learners: node.members().learners.into_iter().map(NodeId::as_u64).collect(),
-        is_full: store.is_full() || node.replica.is_disk_full() || memory.is_some_and(|memory| memory.is_short),
+        is_full: store.is_full() || node.is_disk_full() || memory.is_some_and(|memory| memory.is_short),
     }
 }
 
@@ -60,25 +60,25 @@ fn slow_replication(node: &Node<'_>) -> Option<SlowReplication> {
         lasted_ms: milliseconds(lasted),
     };
     let found = SlowReplication {
-        commit_stall_ms: node.replica.commit_stall().map(milliseconds),
-        catching_up: node.replica.catching_up().into_iter().map(member).collect(),
+        commit_stall_ms: node.commit_stall().map(milliseconds),
+        catching_up: node.catching_up().into_iter().map(member).collect(),
     };
     (found != SlowReplication::default()).then_some(found)
 }
 
 fn details(node: &Node<'_>) -> Details {
-    let clients = |id| node.replica.client_address(id).map(str::to_owned);
+    let clients = |id| node.client_address(id).map(str::to_owned);
     let members = node.status().members.into_iter();
     let addresses = members.map(|member| MemberAddresses::new(member.id.as_u64(), member.address, clients(member.id)));
     let details = Details::of_members(addresses.collect());
-    let is_member_of_none = node.replica.configuration().is_none_or(Configuration::is_empty);
+    let is_member_of_none = node.configuration().is_none_or(Configuration::is_empty);
     if is_member_of_none { details } else { details.with_feature_level(feature_level(node)) }
 }
 
 fn feature_level(node: &Node<'_>) -> LevelStatus {
-    let (level, supported) = (node.replica.feature_level(), node.replica.supported_feature_levels().supported);
+    let (level, supported) = (node.feature_level(), node.supported_feature_levels().supported);
     let blocker = |LevelBlocked { by, reason, .. }| LevelBlocker::new(by.as_u64(), reason.name());
-    LevelStatus::new(level, supported, node.replica.level_blocked().into_iter().map(blocker).collect())
+    LevelStatus::new(level, supported, node.level_blocked().into_iter().map(blocker).collect())
 }
 
 pub(crate) fn change(change: MemberChange) -> Result<MemberRequest, RequestError> {
@@ -106,11 +106,11 @@ pub(crate) fn body(members: raft_node::Members, node: &Node<'_>) -> Members {
 
 pub(crate) fn node_status(node: &Node<'_>) -> NodeStatus {
     let status: Status = node.status();
-    let address = |id| node.replica.client_address(id).map(str::to_owned);
+    let address = |id| node.client_address(id).map(str::to_owned);
     NodeStatus {
         id: status.id.as_u64(),
         cluster: status.cluster.map(|cluster| cluster.to_string()),
-        role: role_name(&status, node.replica.is_displaced()).to_owned(),
+        role: role_name(&status, node.is_displaced()).to_owned(),
         term: status.term.0,
         leader: status.leader.map(|leader| leader.as_u64()),
         commit_index: status.commit_index.0,

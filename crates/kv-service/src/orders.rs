@@ -11,7 +11,6 @@ use raft_core::{ChangeRefusal, Instant, NodeId};
 use raft_node::{Answer, Failure, MemberRequest};
 
 use crate::context::Node;
-use crate::maintenance::has_applied_earlier_terms;
 use crate::request::{ClientRequest, Waiting};
 
 /// How often the roster is looked at. The node wakes up more often than that for its heartbeats.
@@ -48,7 +47,7 @@ impl Orders {
         let mut has_requested = false;
         if now >= self.next_check && node.machine().feature_level() >= ANY_SIZE_LEVEL && node.has_leader() {
             self.next_check = now.after(INTERVAL);
-            let leads = node.leader_time(now).is_some() && has_applied_earlier_terms(node);
+            let leads = node.leader_time(now).is_some() && node.has_applied_earlier_terms();
             if now >= self.next_tidying {
                 let changes: Vec<_> =
                     self.description(node).into_iter().chain(outdated(node).filter(|_| leads)).collect();
@@ -62,7 +61,7 @@ impl Orders {
 
     /// This node's profile, if it is a member and the roster has another one.
     fn description(&self, node: &Node<'_>) -> Option<RosterChange> {
-        let id = node.replica.id().as_u64();
+        let id = node.id().as_u64();
         let own = self.profile.as_ref().filter(|_| is_member(node, id))?;
         let listed = node.machine().store().roster().members.get(&id).map(|record| &record.profile);
         let is_listed =
@@ -117,12 +116,12 @@ impl Orders {
 }
 
 fn is_member(node: &Node<'_>, id: u64) -> bool {
-    let member = |id| node.replica.configuration()?.member(id);
+    let member = |id| node.configuration()?.member(id);
     NodeId::new(id).and_then(member).is_some()
 }
 
 fn has_connected(node: &Node<'_>, id: u64) -> bool {
-    NodeId::new(id).and_then(|id| node.replica.client_address(id)).is_some()
+    NodeId::new(id).and_then(|id| node.client_address(id)).is_some()
 }
 
 /// The records of nodes that were removed without an order.

@@ -26,8 +26,8 @@ pub(crate) enum OwnState {
 
 impl OwnState {
     pub(crate) fn observe(&mut self, node: &Node<'_>) {
-        let has_applied = || node.replica.applied_index() > LogIndex(0);
-        let is_member = || !node.is_removed() && !node.replica.is_displaced();
+        let has_applied = || node.applied_index() > LogIndex(0);
+        let is_member = || !node.is_removed() && !node.is_displaced();
         *self = match self {
             Self::Present => return,
             Self::Unknown if has_applied() => Self::Present,

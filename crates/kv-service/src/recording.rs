@@ -38,7 +38,7 @@ pub(crate) fn reply(
     if !has(Right::Root) {
         wanted.detail = Detail::Protocol;
     }
-    let mut events = context.node.replica.read_events(context.now, wanted);
+    let mut events = context.node.read_events(context.now, wanted);
     if let Some(Event { kind: Kind::Header(header), .. }) = events.first_mut() {
         header.may_write = may_write;
     }

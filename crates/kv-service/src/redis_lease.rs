@@ -38,10 +38,10 @@ impl RedisLease {
     /// another epoch.
     pub(crate) fn publish(&self, node: &mut Node<'_>) {
         let progress = node.machine().redis().progress();
-        let grant = node.replica.up_to_date_until().map(|until| Grant { until, progress });
+        let grant = node.up_to_date_until().map(|until| Grant { until, progress });
         *self.grant.lock().unwrap_or_else(PoisonError::into_inner) = grant;
         if self.is_used.swap(false, Ordering::Relaxed) {
-            node.replica.renew_lease();
+            node.renew_lease();
         }
     }
 }

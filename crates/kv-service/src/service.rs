@@ -348,7 +348,7 @@ impl Service<KvMachine> for ClientService {
             lease.publish(node);
         }
         for observer in &mut self.observers {
-            observer.observe(now, node.replica, memory::is_full(self.memory.as_ref(), node.machine().store()));
+            observer.observe(now, node, memory::is_full(self.memory.as_ref(), node.machine().store()));
         }
         let mut context = Context::new(now, node, replies);
         self.watches.recheck(&mut self.users.callers, &mut context);

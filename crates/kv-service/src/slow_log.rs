@@ -92,15 +92,13 @@ impl SlowLog {
     /// Notes what the node waits for after this iteration.
     pub(crate) fn end_iteration(&mut self, now: Instant, node: &Node<'_>) {
         let has_long_reads = std::mem::take(&mut self.visited) >= MANY_KEYS;
-        let wait = match node.replica.raft().filter(|_| node.has_leader()) {
+        let wait = match node.log() {
             None => Wait::Election,
+            Some(_) if !node.has_leader() => Wait::Election,
             Some(_) if has_long_reads => Wait::Reads,
-            Some(raft) => Wait::of_log(
-                node.replica.applied_index(),
-                raft.commit_index(),
-                raft.durable_index(),
-                raft.log().last_index(),
-            ),
+            Some(log) => {
+                Wait::of_log(node.applied_index(), node.commit_index(), node.durable_index(), log.last_index())
+            }
         };
         self.waits.begin(wait, now);
     }

@@ -64,9 +64,7 @@ impl WatchRequests {
         let store = node.machine().store();
         match from {
             // The history is the same on every node, so the leader is not asked.
-            Some(from)
-                if from <= store.revision().next() && rights == Rights::Current && !node.replica.is_restoring() =>
-            {
+            Some(from) if from <= store.revision().next() && rights == Rights::Current && !node.is_restoring() => {
                 check_retained(from, store)?;
                 self.watches.start(*now, id, filter, from, store, replies);
             }
@@ -140,7 +138,7 @@ impl WatchRequests {
     /// Sends new events, and cancels the watches that cannot continue.
     pub(crate) fn advance(&mut self, callers: &Callers, context: &mut Context<'_, '_>) {
         let Context { now, node, replies, .. } = context;
-        self.is_paused = node.replica.is_restoring();
+        self.is_paused = node.is_restoring();
         if !self.is_paused {
             self.watches.advance(*now, node.machine().store(), replies);
         }

@@ -105,7 +105,7 @@ pub(super) fn propose(
 
 /// Peers vouch for the senders of the entries that they forward, so not everybody may pose as one.
 fn check_peers(node: &Node<'_>) -> Result<(), RequestError> {
-    let Some(id) = node.replica.members_accepting_plaintext().first().map(|id| id.as_u64()) else { return Ok(()) };
+    let Some(id) = node.members_accepting_plaintext().first().map(|id| id.as_u64()) else { return Ok(()) };
     let message = format!(
         "node {id} accepts peers without TLS on an address other than loopback or through a proxy, or has not been \
          reached; start all members with --peer-cert-file and --peer-tls require first, or on a private network with \

@@ -92,7 +92,7 @@ impl Users {
         let verdict = self.callers.check(request, call.right(), auth);
         let mut is_behind = || self.unapplied.exist(node);
         let is_named = || self.callers.name(request.id.connection).is_some();
-        let is_follower = || node.replica.leader() != Some(node.replica.id());
+        let is_follower = || node.leader() != Some(node.id());
         let is_in_doubt = match (&verdict, route) {
             (Ok(()), Route::Log) => false,
             (_, Route::Log | Route::Leader) if is_behind() => return Err(behind()),
@@ -148,9 +148,8 @@ pub(super) fn behind() -> RequestError {
 }
 
 fn is_restoring(node: &Node<'_>) -> bool {
-    let snapshot = node.replica.raft().and_then(|raft| raft.snapshot());
-    node.replica.feature_level() >= AUTH_LEVEL
-        && snapshot.is_some_and(|snapshot| snapshot.last.index > node.replica.applied_index())
+    let snapshot = node.snapshot();
+    node.feature_level() >= AUTH_LEVEL && snapshot.is_some_and(|snapshot| snapshot.last.index > node.applied_index())
 }
 
 /// Finds changes of users in the part of the log that is not applied yet. Each entry is examined once at most.
@@ -162,10 +161,10 @@ pub(super) struct UnappliedChanges {
 
 impl UnappliedChanges {
     pub(super) fn exist(&mut self, node: &Node<'_>) -> bool {
-        let Some(raft) = node.replica.raft().filter(|_| node.replica.feature_level() >= AUTH_LEVEL) else {
+        let Some(log) = node.log().filter(|_| node.feature_level() >= AUTH_LEVEL) else {
             return false;
         };
-        let (log, applied) = (raft.log(), node.replica.applied_index());
+        let applied = node.applied_index();
         if log.is_evicted(applied.next()) {
             // They cannot be examined before they are read back.
             return true;

@@ -86,7 +86,7 @@ pub trait StateMachine: Send + Sized + 'static {
 
     /// A leader's snapshot is about to replace this machine. Moves the bulk of its memory to a machine that the node drops before
     /// it restores the snapshot, so that it never holds two states. Until then it applies nothing and allows no read. A service
-    /// that reads the machine unasked must check [`Replica::is_restoring`](crate::Replica::is_restoring).
+    /// that reads the machine unasked must check [`Access::is_restoring`](crate::Access::is_restoring).
     ///
     /// Default: `None`, the state is dropped afterwards.
     fn vacate(&mut self) -> Option<Self> {

@@ -29,7 +29,7 @@ pub struct EntryId {
     pub stamp: ClusterTime,
 }
 
-/// The answer of [`Replica::copy_log`].
+/// The answer of `Access::copy_log`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LogCopy {
     /// The entry at the requested index, and some of the applied ones that follow it.
@@ -109,7 +109,6 @@ impl LogCopies {
     }
 }
 
-#[doc(hidden)]
 impl<M: StateMachine, W> Replica<M, W> {
     /// Keeps `size_bytes` of compacted log on the disk. To be called at the start.
     pub(super) fn keep_log(&mut self, retention: Retention, size_bytes: u64) {
@@ -125,7 +124,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     /// Returns the applied entries after `after`.
-    pub fn copy_log(&mut self, after: LogIndex) -> LogCopy {
+    pub(crate) fn copy_log(&mut self, after: LogIndex) -> LogCopy {
         let applied = self.shared.applied;
         let can_serve = after <= applied && self.shared.is_state_usable();
         let Some(raft) = self.shared.raft().filter(|_| can_serve) else { return LogCopy::Gone };

@@ -128,15 +128,13 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     /// Until when the lease shows that the state machine has all that is committed, unless a later iteration says otherwise.
-    #[doc(hidden)]
-    pub fn up_to_date_until(&self) -> Option<Instant> {
+    pub(crate) fn up_to_date_until(&self) -> Option<Instant> {
         let is_applied = self.shared.is_state_usable() && !self.shared.has_more_to_apply();
         self.shared.raft()?.lease_until().filter(|_| is_applied)
     }
 
     /// Has the next flush renew the lease, if that is due.
-    #[doc(hidden)]
-    pub fn renew_lease(&mut self) {
+    pub(crate) fn renew_lease(&mut self) {
         self.is_lease_used = self.configuration().is_some_and(|configuration| configuration.read_lease().is_some());
     }
 

@@ -1,17 +1,23 @@
-//! What a service may ask of its node.
+//! What a service may ask of its node, by name. Links, jobs and timers are not among it.
+#![cfg_attr(clippy, allow(deprecated, reason = "only this module uses the field `replica`"))]
+
+use std::time::Duration;
 
 use bytes::Bytes;
-use raft_core::{ClusterTime, Configuration, Instant, LogIndex, NodeId, Term};
+use raft_core::{ClusterId, ClusterTime, Configuration, Instant, Log, LogIndex, NodeId, Raft, Snapshot, Term};
 
 use super::waiter::Waiter;
 use crate::machine::StateMachine;
-use crate::messages::answer::{CopyCursor, Members};
-use crate::replica::{MemberRequest, NEVER, Replica, Request, Status};
+use crate::machine::feature_levels::FeatureLevels;
+use crate::messages::answer::{CopyCursor, Leadership, Members};
+use crate::observe::event::CatchUp;
+use crate::replica::{LevelBlocked, LogCopy, MemberRequest, NEVER, Replica, Request, Status};
 
-/// A service's access to the replica.
+/// A service's access to its node.
 #[derive(Debug)]
 pub struct Access<'a, M: StateMachine, W> {
-    /// The replica. Services only query it.
+    /// The whole replica. Prefer the methods below: most of its own are for its driver, and would disturb the node.
+    #[cfg_attr(clippy, deprecated(note = "only for earlier programs; add a method to `Access`"))]
     pub replica: &'a mut Replica<M, Waiter<M, W>>,
 }
 
@@ -31,9 +37,15 @@ impl<'a, M: StateMachine, W> Access<'a, M, W> {
     }
 
     /// Starts a lease read: returns the term if this leader's lease allows to read the state machine at once. To be
-    /// confirmed with [`Replica::lease`] after the read, by the clock of [`turn`](crate::Service::turn).
+    /// confirmed with [`Access::lease`] after the read, by the clock of [`turn`](crate::Service::turn).
     pub fn use_lease(&mut self, now: Instant) -> Option<Term> {
         self.replica.use_lease(now)
+    }
+
+    /// The term in which this server leads, if its lease holds at `now`. A lease read is valid only if this is still
+    /// the term of [`Access::use_lease`] afterwards: the process may be suspended between any two steps.
+    pub fn lease(&self, now: Instant) -> Option<Term> {
+        self.replica.lease(now)
     }
 
     /// Requests a local read by `deadline`: of this server's state machine, once it has reached `revision`.
@@ -83,6 +95,11 @@ impl<'a, M: StateMachine, W> Access<'a, M, W> {
         self.replica.is_quarantined()
     }
 
+    /// Whether the state machine is being replaced by a leader's snapshot, and must not be read.
+    pub fn is_restoring(&self) -> bool {
+        self.replica.is_restoring()
+    }
+
     /// Whether this server knows the leader.
     pub fn has_leader(&self) -> bool {
         self.replica.leader().is_some()
@@ -112,5 +129,167 @@ impl<'a, M: StateMachine, W> Access<'a, M, W> {
     pub fn leader_address(&self) -> Option<(NodeId, &str)> {
         let leader = self.replica.leader().filter(|leader| *leader != self.replica.id())?;
         Some((leader, self.replica.client_address(leader)?))
+    }
+}
+
+/// What only the services of this workspace need. It is not covered by the promise of compatibility.
+#[doc(hidden)]
+impl<M: StateMachine, W> Access<'_, M, W> {
+    // --- the cluster ---------------------------------------------------------------------------------------------
+
+    /// This server's node ID.
+    pub fn id(&self) -> NodeId {
+        self.replica.id()
+    }
+
+    /// The cluster, once it has formed.
+    pub fn cluster(&self) -> Option<ClusterId> {
+        self.replica.cluster()
+    }
+
+    /// Cluster time, as estimated here.
+    pub const fn cluster_time(&self) -> ClusterTime {
+        self.replica.cluster_time()
+    }
+
+    /// The configuration in effect, once the cluster has formed.
+    pub fn configuration(&self) -> Option<&Configuration> {
+        self.replica.configuration()
+    }
+
+    /// Where server `id` serves its clients, if a handshake has shown it.
+    pub fn client_address(&self, id: NodeId) -> Option<&str> {
+        self.replica.client_address(id)
+    }
+
+    /// Whether another disk has taken this server's place.
+    pub fn is_displaced(&self) -> bool {
+        self.replica.is_displaced()
+    }
+
+    /// The members that may accept peers without TLS from other machines.
+    pub fn members_accepting_plaintext(&self) -> Vec<NodeId> {
+        self.replica.members_accepting_plaintext()
+    }
+
+    // --- leadership ----------------------------------------------------------------------------------------------
+
+    /// The leader, if known.
+    pub fn leader(&self) -> Option<NodeId> {
+        self.replica.leader()
+    }
+
+    /// The leader with its term, if known.
+    pub fn leadership(&self) -> Option<Leadership> {
+        self.replica.leadership()
+    }
+
+    /// Whether this server is transferring its leadership.
+    pub fn is_transferring(&self) -> bool {
+        self.replica.is_transferring()
+    }
+
+    /// Whether a transfer is in progress, or waits for a hold.
+    pub fn wants_transfer(&self) -> bool {
+        self.replica.wants_transfer()
+    }
+
+    /// Until when the lease shows that the state machine has all that is committed.
+    pub fn up_to_date_until(&self) -> Option<Instant> {
+        self.replica.up_to_date_until()
+    }
+
+    /// Renews the lease, if that is due.
+    pub fn renew_lease(&mut self) {
+        self.replica.renew_lease();
+    }
+
+    // --- the log -------------------------------------------------------------------------------------------------
+
+    /// The log, once the cluster has formed.
+    pub fn log(&self) -> Option<&Log> {
+        self.replica.raft().map(Raft::log)
+    }
+
+    /// The latest snapshot.
+    pub fn snapshot(&self) -> Option<&Snapshot> {
+        self.replica.raft()?.snapshot()
+    }
+
+    /// The last entry that is on this server's disk.
+    pub fn durable_index(&self) -> LogIndex {
+        self.replica.raft().map_or(LogIndex(0), Raft::durable_index)
+    }
+
+    /// The last committed entry.
+    pub fn commit_index(&self) -> LogIndex {
+        self.replica.raft().map_or(LogIndex(0), Raft::commit_index)
+    }
+
+    /// The last applied entry.
+    pub fn applied_index(&self) -> LogIndex {
+        self.replica.applied_index()
+    }
+
+    /// Whether all entries of earlier terms are applied. Until then, the state of a new leader is outdated.
+    pub fn has_applied_earlier_terms(&self) -> bool {
+        let Some(raft) = self.replica.raft() else { return false };
+
+        let next = raft.log().position(self.applied_index().next());
+        next.is_none_or(|next| next.term == raft.term())
+    }
+
+    /// Returns the applied entries after `after`.
+    pub fn copy_log(&mut self, after: LogIndex) -> LogCopy {
+        self.replica.copy_log(after)
+    }
+
+    // --- feature levels ------------------------------------------------------------------------------------------
+
+    /// The feature level of the entries that are appended next.
+    pub fn feature_level(&self) -> u32 {
+        self.replica.feature_level()
+    }
+
+    /// The feature levels that this server's program supports.
+    pub fn supported_feature_levels(&self) -> FeatureLevels {
+        self.replica.supported_feature_levels()
+    }
+
+    /// The members that keep the cluster from the highest of those.
+    pub fn level_blocked(&self) -> Vec<LevelBlocked> {
+        self.replica.level_blocked()
+    }
+
+    /// Lets a leader compare the states within a second, after which it can raise the level.
+    pub fn compare_states_soon(&mut self) {
+        self.replica.compare_states_soon();
+    }
+
+    // --- health --------------------------------------------------------------------------------------------------
+
+    /// Whether this server's disk is full.
+    pub fn is_disk_full(&self) -> bool {
+        self.replica.is_disk_full()
+    }
+
+    /// Whether its disk is full, or those of too many others to commit a command.
+    pub fn is_out_of_space(&self) -> bool {
+        self.replica.is_out_of_space()
+    }
+
+    /// For how long nothing has been committed, once that is too long.
+    pub fn commit_stall(&self) -> Option<Duration> {
+        self.replica.commit_stall()
+    }
+
+    /// If this server leads: the members that are behind.
+    pub fn catching_up(&self) -> Vec<CatchUp> {
+        self.replica.catching_up()
+    }
+
+    /// Returns recorded events for the live view.
+    pub fn read_events(&mut self, now: Instant, request: raft_view::Request) -> Vec<raft_view::Event> {
+        self.replica.read_events(now, request)
     }
 }

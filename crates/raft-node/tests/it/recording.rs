@@ -25,7 +25,7 @@ impl Viewer {
         loop {
             let request = Request::new(self.cursor, Detail::Values);
             let now = cluster.now;
-            let mut events = cluster.running_mut(self.of).server.access().replica.read_events(now, request).into_iter();
+            let mut events = cluster.running_mut(self.of).server.access().read_events(now, request).into_iter();
             let Some(Kind::Header(header)) = events.next().map(|event| event.kind) else { panic!("no header") };
             self.cursor = Some(header.cursor);
             kinds.extend(events.map(|event| event.kind));

@@ -72,7 +72,7 @@ struct Publisher {
 }
 
 impl Observer for Publisher {
-    fn observe(&mut self, now: Instant, replica: &Observed, _is_full: bool) {
+    fn observe(&mut self, now: Instant, replica: &Observed<'_>, _is_full: bool) {
         let auth = replica.machine().store().auth();
         // The machine is empty while it is restored, and an empty one has no users.
         let has_other_users = auth.hash() != self.auth_hash && !replica.is_restoring();
@@ -90,7 +90,7 @@ impl Observer for Publisher {
     }
 }
 
-fn members_of(replica: &Observed) -> Members {
+fn members_of(replica: &Observed<'_>) -> Members {
     let mut members = Members::default();
     for (id, member) in replica.configuration().into_iter().flat_map(Configuration::members) {
         members.addresses.push(replica.client_address(id).unwrap_or(&member.address).to_owned());

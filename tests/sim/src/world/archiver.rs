@@ -16,7 +16,7 @@ impl World {
         let after = process.archived;
         let applied = process.server.replica().applied_index();
         let anywhere = LogIndex(self.random.between(1, applied.0));
-        let (previous, entries) = match process.server.access().replica.copy_log(after) {
+        let (previous, entries) = match process.server.access().copy_log(after) {
             LogCopy::Entries(previous, entries) => (previous, entries),
             LogCopy::Pending => return,
             LogCopy::Gone => {

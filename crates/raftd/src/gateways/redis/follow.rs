@@ -5,7 +5,7 @@ use std::sync::{Arc, PoisonError, RwLock, Weak};
 use std::time::Duration;
 
 use kv_service::{Observed, Observer};
-use raft_core::{Instant, NodeId, Raft};
+use raft_core::{Instant, NodeId};
 use redis_engine::Cluster;
 use redis_engine::topology::Topology;
 use redis_gateway::{Condition, Route, View};
@@ -98,7 +98,7 @@ impl Publisher {
 }
 
 impl Observer for Publisher {
-    fn observe(&mut self, now: Instant, replica: &Observed, is_full: bool) {
+    fn observe(&mut self, now: Instant, replica: &Observed<'_>, is_full: bool) {
         // The machine is empty meanwhile.
         if replica.is_restoring() {
             return;
@@ -106,7 +106,7 @@ impl Observer for Publisher {
         let machine = replica.machine();
         self.published.store_bytes.store(machine.store().live_bytes(), Ordering::Relaxed);
         let facts = Facts {
-            leader: replica.leader().zip(replica.raft().map(Raft::term).map(|term| term.0)),
+            leader: replica.leadership().map(|leadership| (leadership.leader, leadership.term.0)),
             has_level: machine.feature_level() >= redis_state::FEATURE_LEVEL,
             is_used: machine.redis().progress().epoch > 0 || self.has_password,
             is_full,
@@ -156,7 +156,7 @@ fn replace<T: PartialEq>(published: &RwLock<T>, value: T) -> bool {
     has_changed
 }
 
-fn view(facts: Facts, replica: &Observed, address: String) -> View {
+fn view(facts: Facts, replica: &Observed<'_>, address: String) -> View {
     let members = || replica.configuration().into_iter().flat_map(|configuration| configuration.members());
     let route = match facts.leader {
         None => Route::Unknown,

@@ -1,7 +1,7 @@
 //! Works out which addresses Sentinel names, from the settings, the members and the directory.
 
 use kv_service::Observed;
-use raft_core::{Configuration, NodeId, Raft};
+use raft_core::{Configuration, NodeId};
 use redis_engine::topology::{Addresses, Master, Member, Topology};
 
 use super::directory::{Directory, Listing};
@@ -52,7 +52,7 @@ impl OwnPorts {
 
 /// What this node knows at one moment.
 pub(super) struct Knowledge<'a> {
-    pub(super) replica: &'a Observed,
+    pub(super) replica: &'a Observed<'a>,
     pub(super) directory: &'a Directory,
     pub(super) own: &'a Addresses,
 }
@@ -80,7 +80,7 @@ impl Knowledge<'_> {
 
     fn master(&self) -> Option<Master> {
         let id = self.replica.leader()?;
-        let term = self.replica.raft().map(Raft::term)?.0;
+        let term = self.replica.leadership()?.term.0;
         Some(Master { id: id.as_u64(), addresses: self.stated_addresses(id)?, term, is_down: false })
     }
 
