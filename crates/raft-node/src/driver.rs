@@ -3,7 +3,7 @@
 
 pub use crate::disk::data_dir::{DataDir, LogPlace};
 pub use crate::disk::jobs::{MachineDone, MachineJob};
-pub use crate::replica::{Claim, Completion, PeerEvent, Request, Settings};
+pub use crate::replica::{Completion, PeerEvent, Request, Settings};
 pub use crate::server::Server;
 pub use crate::server::event::{ClientEvent, Event};
 pub use crate::server::handshake_rules::SharedView;

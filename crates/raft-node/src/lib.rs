@@ -81,66 +81,68 @@ pub mod testing;
 #[doc = include_str!("../README.md")]
 struct Readme;
 
-#[cfg(unix)]
-pub use api::backup::{BackupError, Recovery, recover, restore};
-pub use api::call::RequestId;
 pub use api::handle::Handle;
 #[cfg(unix)]
 pub use api::node::Node;
-pub use config::{Limits, NodeConfig};
-pub use error::{NodeError, RestoreFailure, StartError};
-pub use io::net::client_handle::{ClientSlot, ClientSlots};
-#[cfg(unix)]
-pub use io::net::listeners::Listeners;
-#[cfg(unix)]
-pub use io::net::network::{Gate, Incoming, Network, Routed, Router};
+#[doc(hidden)]
+pub use compat::paths::*;
+pub use config::NodeConfig;
+pub use machine::StateMachine;
 pub use machine::committed::Committed;
 pub use machine::durable::Durable;
-pub use machine::durable::machine::{DurableMachine, MachineError, Mark};
-pub use machine::feature_levels::FeatureLevels;
+pub use machine::durable::machine::DurableMachine;
 pub use machine::small::{Small, SmallMachine};
 pub use machine::typed::{App, CallError, Typed};
-pub use machine::{RestoreError, StateMachine};
-pub use messages::answer::{Answer, CopyCursor, Failure, Leadership, MAX_COMMAND_BYTES, Members, StateCopy};
-pub use observe::counters::Counters;
-pub use observe::event::{CatchUp, NodeEvent};
+pub use messages::answer::Failure;
 pub use observe::metrics;
-pub use raft_core::{ChangeRefusal, ClusterTime, Effect, LogIndex, LogPosition, MemberRole, NodeId, RoleName, Term};
-#[doc(hidden)]
-pub use replica::LeadershipHold;
-#[doc(hidden)]
-pub use replica::{CLAIM_WAIT, EntryId, LogCopy, claim_wait};
-pub use replica::{
-    IMMEDIATELY, LeaderChange, LevelBlocked, LevelBlockedReason, LogRead, LogReadDone, MemberRequest, MemberStatus,
-    Replica, Status,
-};
-pub use server::access::Access;
-pub use server::caller::Caller;
-pub use server::handshake_rules::{ConnectionId, Serves};
-pub use server::service::{NoClients, Replies, Service};
 
-// Only for drivers that supply their own I/O, such as the simulator, and for tools that read a stopped node's files.
-#[doc(hidden)]
-pub use {
-    disk::jobs::{DiskCompletion, DiskJob, SnapshotDone, SnapshotJob},
-    disk::queue::DiskQueue,
-    disk::snapshot_worker::{SnapshotWorker, restore_machine},
-    machine::durable::machine::SharedMachine,
-    machine::typed::EncodedReply,
-    machine::{Need, check_covered},
-    messages::peer::{FormationRecord, FormationState, ForwardRefusal, PeerMessage, PeerMessageError},
-    replica::{Inquiry, Outputs, PeerIdentity, ReplicaConfig},
-    server::Server,
-    server::handshake_rules::HandshakeView,
-    server::start::{Randomness, RecoveredServer},
-    server::waiter::Waiter,
-};
+/// Backups, and new clusters from a backup or from the last surviving node.
+pub mod backup {
+    #[cfg(unix)]
+    pub use crate::api::backup::{BackupError, Recovery, recover, restore};
+}
 
-// Names of earlier releases.
-#[allow(deprecated, reason = "they are for earlier programs")]
-#[doc(hidden)]
-pub use {
-    compat::former_names::{DiskDone, Orders, StatePlace, View},
-    compat::server::Actions,
-    raft_core::Standing,
-};
+/// The members and the leader of a cluster, and what a node reports about them.
+pub mod cluster {
+    pub use crate::messages::answer::{Leadership, Members};
+    pub use crate::observe::counters::Counters;
+    pub use crate::observe::event::{CatchUp, NodeEvent};
+    pub use crate::replica::{LeaderChange, LevelBlocked, LevelBlockedReason, MemberRequest, MemberStatus, Status};
+    pub use raft_core::{ChangeRefusal, Effect, MemberRole, NodeId, RoleName, Term};
+}
+
+/// Why a node does not start, or has stopped.
+pub mod errors {
+    pub use crate::error::{NodeError, RestoreFailure, StartError};
+}
+
+/// What the traits of state machines and their commands refer to.
+pub mod machines {
+    pub use crate::api::call::RequestId;
+    pub use crate::machine::RestoreError;
+    pub use crate::machine::durable::machine::{MachineError, Mark};
+    pub use crate::machine::feature_levels::FeatureLevels;
+    pub use crate::messages::answer::MAX_COMMAND_BYTES;
+    pub use raft_core::{ClusterTime, LogIndex, LogPosition};
+}
+
+/// A node's sockets: TLS, limits, and other protocols on its port.
+pub mod network {
+    pub use crate::config::Limits;
+    pub use crate::io::net::client_handle::{ClientSlot, ClientSlots};
+    #[cfg(unix)]
+    pub use crate::io::net::listeners::Listeners;
+    #[cfg(unix)]
+    pub use crate::io::net::network::{Gate, Incoming, Network, Routed, Router};
+    pub use crate::server::handshake_rules::Serves;
+}
+
+/// Serves clients on the node's own port, with a protocol of your own.
+pub mod service {
+    pub use crate::messages::answer::{Answer, CopyCursor, StateCopy};
+    pub use crate::replica::{IMMEDIATELY, LogRead, LogReadDone, Replica};
+    pub use crate::server::access::Access;
+    pub use crate::server::caller::Caller;
+    pub use crate::server::handshake_rules::ConnectionId;
+    pub use crate::server::service::{NoClients, Replies, Service};
+}

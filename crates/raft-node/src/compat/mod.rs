@@ -4,8 +4,9 @@
 //! warning, because the interface that replaces them is not promised to stay.
 #![cfg_attr(clippy, allow(deprecated, reason = "they use each other"))]
 
-pub(crate) mod former_names;
+mod former_names;
+pub(crate) mod paths;
 #[cfg_attr(clippy, deprecated(note = "only for earlier programs; use `Server::step`"))]
 mod replica;
 #[cfg_attr(clippy, deprecated(note = "only for earlier programs; use `Server::start`, `step` and `drain`"))]
-pub(crate) mod server;
+mod server;

@@ -36,6 +36,31 @@ pub trait StateMachine: Send + Sized + 'static {
     /// all replicas, one after the other.
     fn apply(&mut self, index: LogIndex, stamp: ClusterTime, command: &Bytes) -> Self::Reply;
 
+    /// The revision of the state: a number that [`StateMachine::apply`] never lowers, equal after the same commands on
+    /// every replica and after [`StateMachine::restore`]. A local read can require a minimum
+    /// ([`crate::Access::read_local`]), which gives its client monotonic reads.
+    fn revision(&self) -> u64;
+
+    /// Begins a snapshot of the current state. Later commands must not affect it. Takes bounded time, however large the
+    /// state, as it blocks all requests.
+    fn begin_snapshot(&mut self) -> Self::Snapshot;
+
+    /// The next chunk of `snapshot`, of about `budget_bytes`; `None` after the last one. Called between commands on the
+    /// node's thread: the cost of one call must not grow with the state.
+    ///
+    /// `None` declares the snapshot complete. Report an error with [`StateMachine::try_snapshot_chunk`] instead.
+    fn snapshot_chunk(&mut self, snapshot: &mut Self::Snapshot, budget_bytes: usize) -> Option<Bytes>;
+
+    /// Restores the machine from `chunks`, which [`StateMachine::snapshot_chunk`] returned in this order. Runs on
+    /// another thread than the node's, so it may be slow.
+    ///
+    /// # Errors
+    /// If this version of the machine does not write such chunks. The node cannot continue without its state, and
+    /// stops.
+    fn restore(chunks: &mut dyn Iterator<Item = Bytes>) -> Result<Self, RestoreError>;
+
+    // --- methods with a default ----------------------------------------------------------------------------------
+
     /// Applies a slice of the command at `index`, of about `effort` units ([`StateMachine::last_effort`]). Returns `None` if the
     /// command is not finished. The node then sends its heartbeats and serves reads, and calls it again with the same command
     /// before any later one.
@@ -150,11 +175,6 @@ pub trait StateMachine: Send + Sized + 'static {
         raft_view::Command::new("command")
     }
 
-    /// The revision of the state: a number that [`StateMachine::apply`] never lowers, equal after the same commands on
-    /// every replica and after [`StateMachine::restore`]. A local read can require a minimum
-    /// ([`crate::Access::read_local`]), which gives its client monotonic reads.
-    fn revision(&self) -> u64;
-
     /// The index of the last applied command, also after [`StateMachine::restore`]. A snapshot whose state is ahead of
     /// its last included entry is corrupt: the following entries would be applied twice. For the same reason, a node without
     /// a snapshot refuses to start with a machine that has applied any command.
@@ -174,16 +194,6 @@ pub trait StateMachine: Send + Sized + 'static {
         None
     }
 
-    /// Begins a snapshot of the current state. Later commands must not affect it. Takes bounded time, however large the
-    /// state, as it blocks all requests.
-    fn begin_snapshot(&mut self) -> Self::Snapshot;
-
-    /// The next chunk of `snapshot`, of about `budget_bytes`; `None` after the last one. Called between commands on the
-    /// node's thread: the cost of one call must not grow with the state.
-    ///
-    /// `None` declares the snapshot complete. Report an error with [`StateMachine::try_snapshot_chunk`] instead.
-    fn snapshot_chunk(&mut self, snapshot: &mut Self::Snapshot, budget_bytes: usize) -> Option<Bytes>;
-
     /// Like [`StateMachine::snapshot_chunk`], for a machine that may fail to read its state. The node calls only this method.
     ///
     /// Default: calls [`StateMachine::snapshot_chunk`].
@@ -193,14 +203,6 @@ pub trait StateMachine: Send + Sized + 'static {
     fn try_snapshot_chunk(&mut self, snapshot: &mut Self::Snapshot, budget_bytes: usize) -> io::Result<Option<Bytes>> {
         Ok(self.snapshot_chunk(snapshot, budget_bytes))
     }
-
-    /// Restores the machine from `chunks`, which [`StateMachine::snapshot_chunk`] returned in this order. Runs on
-    /// another thread than the node's, so it may be slow.
-    ///
-    /// # Errors
-    /// If this version of the machine does not write such chunks. The node cannot continue without its state, and
-    /// stops.
-    fn restore(chunks: &mut dyn Iterator<Item = Bytes>) -> Result<Self, RestoreError>;
 
     /// Checks that [`StateMachine::restore`] accepts these chunks. A leader's snapshot is checked before it replaces
     /// the log.
