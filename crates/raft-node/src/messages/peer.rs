@@ -86,7 +86,7 @@ pub enum PeerMessage {
     },
     /// The sender's address. Sent on each new control link and then once a second.
     Introduction {
-        /// `HOST:PORT`.
+        /// `HOST:PORT`. A member that may have moved gives two, separated by a comma.
         address: String,
         /// The sender requests to join: no configuration that it knows names it with its disk (rule 2).
         is_newcomer: bool,

@@ -1,16 +1,15 @@
 //! Members that have moved (§4.1): where they are dialled, and how the configuration gets their new addresses.
 //!
-//! A member may return at another address, for example in a new container. It is dialled at its configured address and,
-//! if that fails, at the address in this server's own list (`cluster`) and where it introduces itself. So a leader is
-//! elected even if all members have moved. A member introduces itself with the address that it advertises, or without a
-//! leader with that of its list. If its settings name the others without their IDs (`join`), it asks who is there.
+//! A member may return at another address, for example in a new container. Any source of addresses may then be
+//! outdated: the configuration, this server's list (`cluster`), or what another server has said. So no source hides
+//! another, and a link tries them in turn. A leader is elected even if all members have moved.
 //!
 //! The leader corrects the configuration. It changes an address only if the member does not respond there and its disk
 //! does respond at the other one (`inquiry`), so an outdated list changes nothing.
 
 use std::collections::BTreeMap;
 
-use raft_core::{Member, MemberChange, NodeId, RoleName};
+use raft_core::{MAX_ADDRESS_BYTES, Member, MemberChange, NodeId, RoleName};
 
 use super::Membership;
 use super::inquiry::Found;
@@ -43,11 +42,25 @@ impl Addresses {
         self.checked.confirmed.remove(&id);
     }
 
-    /// The address that this member introduces itself with. The listed one may be outdated, so it is used only if the
-    /// configured one may be why there is no leader.
-    pub(super) fn own(&self, shared: &Shared, configured: &Member) -> String {
-        let listed = shared.config.listed.get(&shared.id()).filter(|_| shared.leader().is_none());
-        self.advertised.as_ref().or(listed).unwrap_or(&configured.address).clone()
+    /// The address with which this member introduces itself to `peer`, or two that are separated by a comma.
+    ///
+    /// If its list and the configuration differ, it cannot know which is outdated. The leader has the configuration,
+    /// and gets the listed address to check; so does everyone who may become the leader. A follower may be far behind
+    /// or have no configuration at all, so it gets both.
+    pub(super) fn own(&self, shared: &Shared, member: &Member, peer: NodeId) -> String {
+        if let Some(advertised) = &self.advertised {
+            return advertised.clone();
+        }
+
+        let configured = &member.address;
+        let listed = shared.config.listed.get(&shared.id()).unwrap_or(configured);
+        let may_lead = shared.leader().is_none_or(|leader| leader == peer);
+        if listed == configured || may_lead {
+            return listed.clone();
+        }
+
+        let both = format!("{configured},{listed}");
+        if both.len() <= MAX_ADDRESS_BYTES { both } else { configured.clone() }
     }
 }
 
@@ -65,14 +78,33 @@ impl Membership {
         }
     }
 
-    /// Where to dial a member: at its configured address, its listed one, the one it introduced itself with, and the one at
-    /// which it was found.
-    pub(super) fn addresses_of(&self, shared: &Shared, id: NodeId, member: &Member) -> String {
-        let introduced = self.peers.introduced(id).filter(|peer| peer.disk == member.disk).map(|peer| &peer.address);
-        let mut addresses = vec![member.address.as_str()];
-        for address in [shared.config.listed.get(&id), introduced, self.addresses.found.get(&id)].into_iter().flatten()
-        {
-            if !addresses.contains(&address.as_str()) {
+    /// All addresses at which server `id` may listen, separated by commas, the most trusted first.
+    pub(super) fn addresses_of(&self, shared: &Shared, id: NodeId) -> String {
+        let member = shared.configuration().and_then(|configuration| configuration.member(id));
+
+        // Another disk with a member's ID must not get that member's links. But if it leads, then it is this server's
+        // configuration that is outdated.
+        let is_trusted = |disk| member.is_none_or(|member| member.disk == disk) || shared.leader() == Some(id);
+        let introduced = self.peers.introduced(id).filter(|peer| is_trusted(peer.disk));
+        let told = if self.has_found_its_place(shared) { None } else { self.peers.member_address(id) };
+
+        // The list may name a server that was removed, and whose ID another one uses now.
+        let has_members = shared.configuration().is_some_and(|configuration| !configuration.is_empty());
+        let is_outsider = has_members && member.is_none();
+        let listed = if is_outsider { None } else { shared.config.listed.get(&id) };
+
+        let sources = [
+            member.map(|member| &member.address),
+            listed,
+            told,
+            introduced.map(|peer| &peer.address),
+            self.addresses.found.get(&id),
+            self.peers.awaited_address(id),
+        ];
+
+        let mut addresses = Vec::new();
+        for address in sources.into_iter().flatten().flat_map(|source| source.split(',')) {
+            if !addresses.contains(&address) {
                 addresses.push(address);
             }
         }
@@ -89,52 +121,66 @@ impl Membership {
         if self.inquiries.are_skipped || shared.is_stopping {
             return;
         }
-        let members: Vec<(NodeId, Member)> =
-            raft.configuration().members().map(|(id, member)| (id, member.clone())).collect();
-        let mut moved = Vec::new();
-        for (id, member) in members {
-            if let Some(address) = self.find_moved(shared, id, &member) {
-                let is_listed_there = shared.config.listed.get(&id) == Some(&address);
-                self.addresses.checked.is_list_newer |= id != shared.id() && is_listed_there;
-                moved.push((id, member, address));
+
+        let mut changes = Vec::new();
+        let mut events = Vec::new();
+        for (id, member) in raft.configuration().members() {
+            let Some(address) = self.find_moved(shared, id, member) else { continue };
+            if id != shared.id() && shared.config.listed.get(&id) == Some(&address) {
+                self.addresses.checked.is_list_newer = true;
             }
+
+            events.push(NodeEvent::Moved { id, from: member.address.clone(), to: address.clone() });
+            let member = Member { disk: member.disk, address };
+            changes.push(MemberChange::AddLearner { id, member, becomes_voter: false });
         }
-        let change = |(id, member, address): &(NodeId, Member, String)| MemberChange::AddLearner {
-            id: *id,
-            member: Member { address: address.clone(), ..member.clone() },
-            becomes_voter: false,
-        };
+
         // A rejected change is retried: members introduce themselves once a second.
-        if !moved.is_empty() && self.change(shared, moved.iter().map(change).collect()).is_ok() {
-            let event = |(id, member, to): (NodeId, Member, String)| NodeEvent::Moved { id, from: member.address, to };
-            shared.events.extend(moved.into_iter().map(event));
+        if !changes.is_empty() && self.change(shared, changes).is_ok() {
+            shared.events.extend(events);
         }
     }
 
     /// The new address of `member`, if it is known to have moved.
     fn find_moved(&mut self, shared: &Shared, id: NodeId, member: &Member) -> Option<String> {
-        let listed = shared.config.listed.get(&id);
-        let introduced = self.peers.introduced(id).filter(|peer| peer.disk == member.disk).map(|peer| &peer.address);
-        let advertised = self.addresses.advertised.as_ref().filter(|_| id == shared.id());
-        let is_there = if id == shared.id() {
-            // This server may not reach its own address from behind a router, although others do. So silence there
-            // proves nothing, unless its settings say that it is elsewhere, or no other member could know better.
-            let is_alone = shared.configuration().is_some_and(|configuration| configuration.members().count() == 1);
-            self.addresses.checked.is_list_newer || advertised.is_some() || is_alone
-        } else {
-            introduced.is_some()
-        };
-        let others = [advertised.or(listed), introduced].into_iter().flatten();
-        let others = others.filter(|address| **address != member.address);
-        let others: Vec<String> = others.cloned().collect();
-        if others.is_empty() || !is_there || self.addresses.checked.confirmed.get(&id) == Some(&member.address) {
+        let mut candidates = self.candidates_for(shared, id, member);
+        let is_confirmed = self.addresses.checked.confirmed.get(&id) == Some(&member.address);
+        if candidates.is_empty() || is_confirmed {
             return None;
         }
-        let is_here = |found| found == Found::Disk(member.disk);
-        if is_here(self.inquiries.server_at(shared.now, id, &member.address)?) {
+
+        // All are asked at once. One after the other, the first answer could expire before the second has come.
+        let expected = Found::Disk(member.disk);
+        let at_configured = self.inquiries.server_at(shared.now, id, &member.address);
+        candidates.retain(|address| self.inquiries.server_at(shared.now, id, address) == Some(expected));
+
+        if at_configured? == expected {
             self.addresses.checked.confirmed.insert(id, member.address.clone());
             return None;
         }
-        others.into_iter().find(|address| self.inquiries.server_at(shared.now, id, address).is_some_and(is_here))
+        candidates.into_iter().next()
+    }
+
+    /// The addresses to which `member` may have moved.
+    fn candidates_for(&self, shared: &Shared, id: NodeId, member: &Member) -> Vec<String> {
+        let listed = shared.config.listed.get(&id);
+        let is_alone = shared.configuration().is_some_and(|configuration| configuration.members().count() == 1);
+
+        let sources = if id != shared.id() {
+            // A member that has not introduced itself is down, so it would respond nowhere.
+            match self.peers.introduced(id) {
+                Some(peer) if peer.disk == member.disk => [listed, Some(&peer.address)],
+                Some(_) | None => [None, None],
+            }
+        } else if self.addresses.advertised.is_some() || self.addresses.checked.is_list_newer || is_alone {
+            [self.addresses.advertised.as_ref().or(listed), None]
+        } else {
+            // This server may not reach its own address from behind a router, although others do. So silence there
+            // proves nothing, unless its settings say that it is elsewhere, or no other member could know better.
+            [None, None]
+        };
+
+        let addresses = sources.into_iter().flatten().flat_map(|source| source.split(','));
+        addresses.filter(|address| *address != member.address).map(str::to_owned).collect()
     }
 }

@@ -5,7 +5,7 @@
 //! requests its vote (§4.1), a joining node requests to join (rule 2). They must get responses, which travel on this
 //! server's own links. So every server introduces itself on its links with its address.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use raft_core::{DiskId, Instant, NodeId, PeerIdentity};
@@ -48,6 +48,7 @@ pub(super) struct Peers {
 #[derive(Clone, Debug)]
 pub(super) struct Introduced {
     pub(super) disk: DiskId,
+    /// One address, or two that are separated by a comma.
     pub(super) address: String,
 }
 
@@ -58,6 +59,14 @@ impl Peers {
 
     pub(super) fn introduced(&self, id: NodeId) -> Option<&Introduced> {
         self.introduced.get(&id)
+    }
+
+    pub(super) fn member_address(&self, id: NodeId) -> Option<&String> {
+        self.member_addresses.get(&id)
+    }
+
+    pub(super) fn awaited_address(&self, id: NodeId) -> Option<&String> {
+        self.awaited.get(&id).map(|(address, _)| address)
     }
 
     /// Notes the address of a member, for a joining node.
@@ -129,25 +138,23 @@ impl Membership {
         if !std::mem::take(&mut self.peers.has_changed) {
             return None;
         }
-        // Later entries win: a configured address takes precedence over that of a server that claims the member's node
-        // ID.
-        let mut wanted = BTreeMap::new();
-        wanted.extend(self.peers.awaited.iter().map(|(&id, (address, _))| (id, address.clone())));
-        wanted.extend(self.peers.introduced.iter().map(|(&id, peer)| (id, peer.address.clone())));
+
+        let mut servers: BTreeSet<NodeId> = match shared.configuration() {
+            Some(configuration) if !configuration.is_empty() => configuration.members().map(|(id, _)| id).collect(),
+            Some(_) | None => shared.config.listed.keys().copied().collect(),
+        };
+        servers.extend(self.peers.awaited.keys());
+        servers.extend(self.peers.introduced.keys());
         if !self.has_found_its_place(shared) {
-            wanted.extend(self.peers.member_addresses.clone());
+            servers.extend(self.peers.member_addresses.keys());
         }
-        match shared.configuration() {
-            Some(configuration) if !configuration.is_empty() => {
-                wanted.extend(configuration.members().map(|(id, member)| (id, self.addresses_of(shared, id, member))));
-            }
-            Some(_) | None => wanted.extend(shared.config.listed.clone()),
-        }
-        wanted.remove(&shared.id());
-        wanted.retain(|id, _| !self.is_all_below_level(shared, *id));
+        servers.retain(|id| *id != shared.id() && !self.is_all_below_level(shared, *id));
+
+        let wanted: BTreeMap<_, _> = servers.into_iter().map(|id| (id, self.addresses_of(shared, id))).collect();
         if wanted == self.peers.linked {
             return None;
         }
+
         self.peers.linked.clone_from(&wanted);
         Some(wanted)
     }
@@ -184,7 +191,7 @@ impl Membership {
         let Some(configuration) = shared.configuration() else { return };
         let is_newcomer = self.is_joining(shared);
         let address = match configuration.member(shared.id()) {
-            Some(member) if !is_newcomer => self.addresses.own(shared, member),
+            Some(member) if !is_newcomer => self.addresses.own(shared, member, peer),
             Some(_) | None => shared.config.address.clone(),
         };
         shared.send(peer, PeerMessage::Introduction { address, is_newcomer });
@@ -221,7 +228,9 @@ impl Membership {
         }
         // A disk with a member's node ID was a member itself, and may not know yet that it was displaced.
         if is_newcomer || is_id_taken {
-            self.answer_join(shared, from, address);
+            // Of two addresses, the second is from its settings, like the one that a joining node gives.
+            let own = address.rsplit_once(',').map_or(address.as_str(), |(_, own)| own);
+            self.answer_join(shared, from, own.to_owned());
         }
     }
 
