@@ -286,6 +286,13 @@ impl HandshakeView {
         Hello { versions: PROTOCOL_VERSIONS, cluster: self.cluster.map(|cluster| cluster.0), role: Role::Inquiry }
     }
 
+    /// The hello for an [`Inquiry`](crate::Inquiry). It names no cluster, so that a server of another one answers too,
+    /// and the operator can learn whose address it is.
+    #[must_use]
+    pub const fn address_check() -> Hello {
+        Hello { versions: PROTOCOL_VERSIONS, cluster: None, role: Role::Inquiry }
+    }
+
     /// A hello that every address for peers rejects, as it names node 0. So an address for clients alone can be told
     /// from one for peers.
     pub(crate) fn clients_only_probe(&self) -> Hello {

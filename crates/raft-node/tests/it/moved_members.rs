@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use raft_core::{DiskId, NodeId};
 use raft_node::driver::PeerEvent;
-use raft_node::{PeerIdentity, PeerMessage};
+use raft_node::{Answer, ChangeRefusal, Failure, MemberRequest, PeerIdentity, PeerMessage};
 
 use crate::cluster::{Cluster, WithLists, address_of, n};
 
@@ -110,4 +110,20 @@ fn member_can_move_again_right_after_it_was_found() {
         assert!(cluster.run_until(|cluster| addresses(cluster, leader)[&moved] == address), "{address}");
         left = address;
     }
+}
+
+#[test]
+fn address_of_another_clusters_server_is_refused_as_such() {
+    let mut cluster = Cluster::formed(3, 6);
+    let leader = cluster.leader();
+    let id = cluster.follower();
+
+    cluster.add_joining_node(n(4), &[]);
+    cluster.server(n(4)).listed.insert(n(4), address_of(n(4)));
+    cluster.start(n(4));
+    assert!(cluster.run_until(|cluster| cluster.replica(n(4)).cluster().is_some()));
+
+    let change = cluster.change(leader, MemberRequest::Add { id, address: address_of(n(4)), becomes_voter: false });
+    let refusal = Failure::ChangeRefused(ChangeRefusal::AnotherCluster { id });
+    assert_eq!(cluster.wait_for_answer(change), Answer::Failed(refusal));
 }

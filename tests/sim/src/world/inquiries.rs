@@ -1,8 +1,8 @@
 //! Handshakes that only ask who is there: a leader checks an address, and a joining node searches for members.
 
 use raft_net::{Hello, Welcome};
-use raft_node::Inquiry;
 use raft_node::driver::{PeerEvent, Search};
+use raft_node::{HandshakeView, Inquiry};
 
 use super::links::SERVES;
 use super::{Event, World};
@@ -26,9 +26,8 @@ impl World {
     pub(super) fn inquire(&mut self, node: usize, number: u64, inquiry: Inquiry) {
         let Some(process) = self.node(node).process(number) else { return };
         let id = process.identity.id;
-        let hello = process.server.handshakes().lock().inquiry();
 
-        let answer = self.ask(node, &inquiry.address, &hello);
+        let answer = self.ask(node, &inquiry.address, &HandshakeView::address_check());
         let found = answer.as_ref().map(|welcome| welcome.id);
         self.trace.line(self.now, || format!("{id} looks for {} at {}: {found:?}", inquiry.id, inquiry.address));
         self.coverage.add(Count::Inquiry, answer.is_ok().into());

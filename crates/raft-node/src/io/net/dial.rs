@@ -14,7 +14,7 @@ use super::peer_links::PeerLinkRegistry;
 use crate::io::logging::{Logger, Subject};
 use crate::io::os_random::draw_seed;
 use crate::replica::PeerEvent;
-use crate::server::handshake_rules::SharedView;
+use crate::server::handshake_rules::{HandshakeView, SharedView};
 use crate::server::work::may_keep_links;
 
 /// How often a joining node asks the addresses it was given.
@@ -108,10 +108,9 @@ impl PeerDialer {
 /// Returns which server responds at `address`; `None` if none does that accepts peers.
 pub(crate) async fn inquire(address: String, peers: &PeerDialer, logger: &Logger) -> Option<Welcome> {
     let dialer = Dialer::new(&address).allowing_for_distance();
-    let (inquiry, clients_only_probe) = {
-        let view = peers.view.lock();
-        (view.inquiry(), view.clients_only_probe())
-    };
+    let inquiry = HandshakeView::address_check();
+    let clients_only_probe = peers.view.lock().clients_only_probe();
+
     // An address for clients alone answers inquiries too. An address for peers rejects this hello because it names
     // another node.
     let (probed, answer) = tokio::join!(peers.ask(&dialer, &clients_only_probe), peers.ask(&dialer, &inquiry));
@@ -120,6 +119,7 @@ pub(crate) async fn inquire(address: String, peers: &PeerDialer, logger: &Logger
         logger.info(Subject::Node, text);
         return None;
     }
+
     match answer {
         Ok(welcome) => Some(welcome),
         Err(error) => {

@@ -5,7 +5,7 @@ use raft_net::{Hello, LinkKind, Welcome};
 
 use super::{Program, Rig, address_of};
 use crate::replica::{Inquiry, PeerEvent};
-use crate::server::handshake_rules::Serves;
+use crate::server::handshake_rules::{HandshakeView, Serves};
 
 /// Each server has one address for all.
 const SERVES: Serves = Serves { clients: true, peers: true };
@@ -25,7 +25,7 @@ impl<P: Program> Rig<P> {
     }
 
     pub(super) fn answer_inquiry(&mut self, id: NodeId, inquiry: Inquiry) {
-        let hello = self.running(id).server.handshakes().lock().inquiry();
+        let hello = HandshakeView::address_check();
         let answer = self.server_at(&inquiry.address).and_then(|there| self.welcome_of(there, &hello));
 
         self.give(id, PeerEvent::Inquired { inquiry, answer });
