@@ -9,14 +9,15 @@
 //! | `node`, `disk`, `network` | machines and links |
 //! | `world` | the queue of events |
 //! | `world/server`, `world/disk_work` | an iteration of a server, and the work of its disk |
-//! | `world/connections`, `world/paths` | what lies between the servers |
-//! | `world/power`, `world/rot`, `world/twins`, `world/faults`, `world/interruptions` | all that can go wrong |
+//! | `world/links`, `world/inquiries`, `world/messages`, `world/paths` | what lies between the servers |
+//! | `world/power`, `world/rot`, `world/twins`, `world/addresses`, `world/faults`, `world/interruptions` | all that can go wrong |
 //! | `world/client`, `world/watcher`, `world/operator`, `workload`, `operations`, `table`, `table_requests` | programs that use the cluster |
 //! | `world/redis` | Redis clients, and the executors that serve them |
 //! | `world/recording` | a run for the live view |
 //! | `checkers/` | what must hold, one property per file |
 //! | `healthy` | what must get done once all faults have ended |
 //! | `progress` | what must get done on a narrow, long or faulty path |
+//! | `claims` | what must become of a member that has lost its disk and lists only itself |
 //! | `coverage` | what was exercised; without it a pass is UNKNOWN |
 //! | `run`, `shrink`, `runner`, `trace` | one run; a failing one made smaller; many; in words |
 //!
@@ -26,6 +27,7 @@
 #![expect(clippy::wildcard_enum_match_arm, reason = "checkers look for a few of the many things that happen")]
 
 mod checkers;
+mod claims;
 mod coverage;
 mod disk;
 mod envelope;

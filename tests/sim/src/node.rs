@@ -36,6 +36,10 @@ pub(crate) struct Node {
     pub(crate) config: NodeConfig,
     /// Where it listens for peers.
     pub(crate) peer_address: String,
+    /// Where it has listened before.
+    pub(crate) former_addresses: Vec<String>,
+    /// It is expected to form a cluster of its own. Clients and checkers, which know one cluster, leave it alone.
+    pub(crate) is_stray: bool,
     /// The highest feature level of the program that starts next.
     pub(crate) supported_level: u32,
     pub(crate) leader_priority: Option<u8>,
@@ -215,6 +219,8 @@ impl Node {
             id,
             config,
             peer_address: peer_address_of(index),
+            former_addresses: Vec::new(),
+            is_stray: false,
             supported_level: settings.supported_levels.get(index).copied().unwrap_or(LATEST_LEVEL),
             leader_priority: settings.leader_priorities.get(index).copied(),
             slice_keys: settings.slice_keys.get(index).copied().flatten(),

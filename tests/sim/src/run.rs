@@ -7,11 +7,11 @@ use kv_store::api::RequestErrorKind;
 use crate::checkers::{Verdict, Violation};
 use crate::coverage::{Count, Coverage};
 use crate::healthy::{converge, members, patience, serve, voters};
-use crate::progress;
 use crate::scenario::{LATEST_LEVEL, Scenario};
 use crate::time::{MILLIS, SECONDS, Time};
 use crate::trace::Keep;
 use crate::world::World;
+use crate::{claims, progress};
 
 /// How a run ended.
 #[derive(Debug)]
@@ -82,6 +82,9 @@ fn play_phases(world: &mut World) {
     }
     finish(world);
     world.audit_redis(patience(&world.scenario));
+    if world.scenario.seed % 8 == 6 {
+        claims::lose_disk_of_first_member(world);
+    }
     // Last, as its large values would slow down all that follows.
     if world.scenario.seed % 4 == 3 {
         progress::catch_up_from_afar(world);

@@ -91,6 +91,8 @@ pub(crate) struct Settings {
     pub(crate) holds_back: bool,
     /// Whether an address without a process refuses connections. A host without power is silent instead.
     pub(crate) are_hosts_up: bool,
+    /// How much longer an inquiry takes, as with a slow name server or a distant host.
+    pub(crate) inquiry_delay: Time,
     pub(crate) loss_per_mille: u64,
     pub(crate) duplicate_per_mille: u64,
     pub(crate) disk_latency: Time,
@@ -203,6 +205,10 @@ pub(crate) enum FaultKind {
     Stop,
     /// No fault: the operator changes the members.
     ChangeMembers,
+    /// A server returns at another address, or all do.
+    Move,
+    /// The operator gives a member another address, at which it does not listen.
+    Typo,
     /// No fault: a server shuts down, or dies, and continues as another version.
     Upgrade,
 }
@@ -255,6 +261,7 @@ impl Scenario {
         settings.read_leases_ms = draw_leases(&mut Random::new(seed, 9), nodes, settings.election_timeout_ms);
         settings.log_place = if Random::new(seed, 39).chance(850) { LogPlace::Disk } else { LogPlace::Memory };
         settings.are_hosts_up = Random::new(seed, 60).chance(700);
+        settings.inquiry_delay = if Random::new(seed, 62).chance(150) { 1_200 * MILLIS } else { 0 };
         settings.kept_log_bytes = Random::new(seed, 52).pick(&[0, 0, 0, 0, 0, 1, 32 << 10, 256 << 10]);
         let mut faults = draw_faults(&mut random);
         faults.extend(draw_operations(&mut Random::new(seed, 6)));
@@ -288,6 +295,9 @@ impl Scenario {
             faults.extend(draw_upgrades(&mut of_versions, nodes + joining_nodes));
         }
         let twin = draw_twins(&mut Random::new(seed, 12), nodes, &mut faults);
+        if twin.is_none() {
+            faults.extend(draw_moves(&mut Random::new(seed, 61)));
+        }
         let clients = usize::try_from(random.between(4, 8)).unwrap_or(4);
         let operations = operations.unwrap_or_else(|| random.between(1_000, 1_200));
         Self {
@@ -354,6 +364,7 @@ impl Settings {
             is_ordered: random.chance(500),
             holds_back: random.chance(400),
             are_hosts_up: true,
+            inquiry_delay: 0,
             loss_per_mille: random.pick(&[0, 0, 0, 10, 50, 150]),
             duplicate_per_mille: random.pick(&[0, 0, 10, 50]),
             disk_latency: random.pick(&[MILLIS / 10, MILLIS / 2, 2 * MILLIS, 10 * MILLIS]),
@@ -480,6 +491,21 @@ fn draw_twins(random: &mut Random, nodes: usize, faults: &mut Vec<PlannedFault>)
     let twins = PlannedFault { at, lasts: SAFETY_PHASE - at, kind: FaultKind::Twins, choice: random.bits() };
     faults.extend(is_drawn.then_some(twins));
     is_drawn.then_some(twin)
+}
+
+/// Addresses change in a quarter of the runs.
+fn draw_moves(random: &mut Random) -> Vec<PlannedFault> {
+    let count = if random.chance(250) { random.between(1, 8) } else { 0 };
+    let mut faults = Vec::new();
+
+    for _ in 0..count {
+        let kind = if random.chance(700) { FaultKind::Move } else { FaultKind::Typo };
+        let at = random.between(SECONDS, SAFETY_PHASE - SECONDS);
+        let lasts = random.between(100 * MILLIS, 3 * SECONDS);
+        faults.push(PlannedFault { at, lasts, kind, choice: random.bits() });
+    }
+
+    faults
 }
 
 /// A command lasts a few milliseconds, so few other faults hit one. Half of the runs with slices have faults that wait for one.

@@ -3,8 +3,8 @@
 
 use raft_core::{Configuration, MemberRole, RoleName};
 
-use super::Verdict;
 use super::ledger::Ledger;
+use super::{Verdict, addresses};
 use crate::node::Node;
 
 /// Whether the members agree, also those that had lost data. `committed` is the last committed configuration. No change of it
@@ -53,7 +53,7 @@ pub(crate) fn check_agreed(nodes: &[Node], ledger: &Ledger, committed: Option<&C
         }
     }
     match leaders.as_slice() {
-        [_] => Ok(()),
+        [leader] => addresses::check_corrected(nodes, committed, *leader),
         [] => Err("there is no leader".to_owned()),
         several => Err(format!("{several:?} all lead")),
     }

@@ -3,6 +3,7 @@
 //! Checkers look at the work and the state of servers after every step, and at the responses to clients. They decide nothing:
 //! without them the run would be the same.
 
+mod addresses;
 pub(crate) mod answers;
 pub(crate) mod commit_rule;
 pub(crate) mod convergence;
@@ -21,6 +22,7 @@ pub(crate) mod listings;
 pub(crate) mod log_matching;
 pub(crate) mod membership;
 pub(crate) mod monotone;
+pub(crate) mod one_cluster;
 pub(crate) mod one_vote;
 pub(crate) mod pins;
 pub(crate) mod read_index;
@@ -103,6 +105,7 @@ pub(crate) struct Checkers {
     leader_completeness: leader_completeness::LeaderCompleteness,
     pub(crate) membership: membership::Membership,
     monotone: monotone::Monotone,
+    one_cluster: one_cluster::OneCluster,
     one_vote: one_vote::OneVote,
     pub(crate) ledger: ledger::Ledger,
     pub(crate) levels: levels::Levels,
@@ -134,6 +137,7 @@ impl Checkers {
             leader_completeness: leader_completeness::LeaderCompleteness,
             membership: membership::Membership::new(nodes),
             monotone: monotone::Monotone::new(nodes),
+            one_cluster: one_cluster::OneCluster::default(),
             one_vote: one_vote::OneVote::new(nodes),
             ledger: ledger::Ledger::new(nodes),
             levels: levels::Levels::default(),
@@ -183,6 +187,8 @@ impl Checkers {
         coverage: &mut Coverage,
     ) -> Result<(), Violation> {
         let named = |property| move |what| Violation::new(property, what);
+        self.one_cluster.observe(step).map_err(named(one_cluster::PROPERTY))?;
+        addresses::check_written(step, surroundings.nodes).map_err(named("Only checked addresses are configured"))?;
         self.disks.handed_out(step.node, &step.work.disk_jobs);
         self.disks.voted(step).map_err(named("A server that lost entries votes as if it had them"))?;
         self.one_vote.observe(step).map_err(named("One vote per term, across restarts"))?;
@@ -231,6 +237,7 @@ fn count_rare(step: &Step<'_>, coverage: &mut Coverage) {
             NodeEvent::Formed { .. } => coverage.count(Count::Formed),
             NodeEvent::AsksToJoin { .. } => coverage.count(Count::JoinRequested),
             NodeEvent::NotAdmitted { .. } => coverage.count(Count::JoinRejected),
+            NodeEvent::Moved { .. } => coverage.count(Count::AddressCorrected),
             NodeEvent::Removed => coverage.count(Count::ServerRemoved),
             NodeEvent::DiskFull => coverage.count(Count::FullNoticed),
             NodeEvent::DiskHasSpace => coverage.count(Count::SpaceRegained),

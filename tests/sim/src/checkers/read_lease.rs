@@ -9,7 +9,7 @@ use super::stalled_leader::Surroundings;
 /// Checks the leases of all servers when an entry was committed.
 pub(crate) fn check(ledger: &Ledger, surroundings: Surroundings<'_>) -> Verdict {
     let Some(committed) = ledger.last().map(|entry| entry.position) else { return Ok(()) };
-    for node in surroundings.nodes {
+    for node in surroundings.nodes.iter().filter(|node| !node.is_stray) {
         let Some(process) = &node.process else { continue };
         let clock = node.clock(process.started, surroundings.now);
         if let Some(term) = process.server.replica().lease(clock)

@@ -103,6 +103,8 @@ impl World {
                 self.shut_down(node, fault.lasts);
             }
             FaultKind::ChangeMembers => self.change_members(node, &mut choice, fault.lasts),
+            FaultKind::Move => self.inject_move(node, &mut choice, &fault),
+            FaultKind::Typo => self.inject_typo(node, &mut choice, &fault),
             FaultKind::Upgrade => self.inject_upgrade(&mut choice, &fault),
             FaultKind::Twins => self.inject_twins(),
         }
@@ -223,9 +225,14 @@ impl World {
         if self.node(node).disk_state != DiskState::Sound || !self.may_lose(node) {
             return;
         }
+        self.wipe(node, fault.lasts.min(2 * SECONDS));
+    }
+
+    pub(crate) fn wipe(&mut self, node: usize, restart_after: Time) {
         self.coverage.count(Count::Wipe);
-        self.lose_power(node, fault.lasts.min(2 * SECONDS));
+        self.lose_power(node, restart_after);
         self.checkers.wiped(node);
+
         let machine = self.node_mut(node);
         machine.disk = empty_disk(node);
         machine.disk_state = DiskState::Wiped;

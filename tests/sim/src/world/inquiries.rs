@@ -18,7 +18,7 @@ const SEARCH_INTERVAL: Time = SECONDS;
 
 impl World {
     pub(super) fn begin_inquiry(&mut self, node: usize, process: u64, inquiry: Inquiry) {
-        let at = self.now + self.draw_round_trip();
+        let at = self.now + self.scenario.settings.inquiry_delay + self.draw_round_trip();
         self.schedule(at, Event::Inquire { node, process, inquiry: Box::new(inquiry) });
     }
 

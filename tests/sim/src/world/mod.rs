@@ -2,6 +2,7 @@
 //!
 //! One thread, one queue, no clock but the queue's. If two events could happen in either order, the seed decides.
 
+mod addresses;
 mod archiver;
 pub(crate) mod client;
 mod disk_work;

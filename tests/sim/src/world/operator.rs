@@ -35,7 +35,7 @@ impl World {
         self.send_as_operator(asked, RequestBody::TransferLeadership { to }, patience);
     }
 
-    fn send_as_operator(&mut self, asked: usize, body: RequestBody, patience: Time) {
+    pub(super) fn send_as_operator(&mut self, asked: usize, body: RequestBody, patience: Time) {
         let Some(process) = self.node(asked).process.as_ref().map(|process| process.number) else { return };
         let connection = self.open_connection(Owner::Operator, ROOT);
         self.operator.last_request += 1;

@@ -212,7 +212,7 @@ impl World {
         frame: Frame,
     ) {
         // Its client may have closed the connection.
-        if !self.connections.contains_key(&connection) {
+        if !self.connections.contains_key(&connection) || self.node(node).is_stray {
             return;
         }
 
@@ -228,11 +228,13 @@ impl World {
 
     /// Does the rounds of one iteration. Breaks if the server has stopped.
     fn drain(&mut self, node: usize, process: &mut Process, clock: Instant) -> ControlFlow<()> {
+        let is_stray = self.node(node).is_stray;
+
         let flow = loop {
             let work = process.server.drain(clock);
 
             // The last round changes nothing that a checker looks at.
-            if matches!(work.next, Next::Drain) {
+            if matches!(work.next, Next::Drain) && !is_stray {
                 self.check_round(node, process, &work);
                 self.record_process(node, process);
                 self.copy_log(process);
@@ -246,7 +248,9 @@ impl World {
             }
         };
 
-        self.inform_gateway(node, process);
+        if !is_stray {
+            self.inform_gateway(node, process);
+        }
         self.hash_password(node, process);
         self.work_disk(node, process);
         self.work_on_snapshots(node, process);
