@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test fails by panicking")]
 
 mod documentation;
+mod drivers;
 mod first_release;
 mod import_direction;
 mod notices;

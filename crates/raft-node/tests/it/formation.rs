@@ -377,3 +377,18 @@ fn member_id_on_another_disk_is_ignored_and_logged_once() {
     assert!(!matches!(cluster.answer(request), Some(Answer::Applied(_))), "its acknowledgement counted");
     assert_eq!(cluster.logged(leader).matches("its disk ID is not the one").count(), 1);
 }
+
+#[test]
+fn member_that_lists_only_itself_rejoins_with_an_empty_disk() {
+    let mut cluster = Cluster::formed(3, 1);
+    let wiped = cluster.follower();
+    let formed = cluster.replica(wiped).cluster();
+
+    cluster.crash(wiped);
+    cluster.wipe(wiped);
+    cluster.server(wiped).listed.retain(|id, _| *id == wiped);
+    cluster.start(wiped);
+
+    assert!(cluster.run_until(|cluster| cluster.replica(wiped).leader().is_some()));
+    assert_eq!(cluster.replica(wiped).cluster(), formed);
+}

@@ -16,6 +16,7 @@
 //! - `messages`: the encoding of messages between nodes (rule 11), and the rejection of invalid ones.
 //! - `node`, `connections`, `embedding`: `Node` with threads, sockets and files.
 //! - `typed`, `durable`, `durable_node`, `leadership`, `backup`, `traps`: what a program builds on a node.
+//! - `released_driver`: a driver that was written for an earlier release works as it did.
 //! - `test_cluster`: it finds the bugs that are planted in a machine.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test that fails may panic")]
 
@@ -51,6 +52,7 @@ mod node;
 mod random;
 mod reads;
 mod recording;
+mod released_driver;
 mod replay;
 mod router;
 mod slow_links;
