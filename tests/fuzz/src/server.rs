@@ -7,9 +7,9 @@ use std::time::Duration;
 use kv_service::{ClientService, KvMachine, ServiceLimits};
 use raft_core::{ClusterId, Configuration, DiskId, Incarnation, Instant, Member, NodeId};
 use raft_net::{Frame, LinkKind};
+use raft_node::driver::{ClientEvent, Event, LogPlace, PeerEvent, Work};
 use raft_node::testing::Host;
 use raft_node::testing::rig::{Program, ReplicaOf, Rig, ServerOf};
-use raft_node::driver::{ClientEvent, Event, LogPlace, PeerEvent, Work};
 use raft_node::{ConnectionId, NodeConfig, NodeError, PeerIdentity, PeerMessage};
 use raft_storage::{Formation, MemDisk, Options, Storage};
 
