@@ -2,6 +2,13 @@
 //!
 //! All changes of the hard state and the log in one step form one [`Write`]. A message that promises something is held
 //! back here until the write behind the promise is confirmed.
+//!
+//! Most Raft libraries leave this order to the driver. A driver that gets it wrong sends a vote before it is on disk,
+//! restarts, and votes again (NodeDB#161, PySyncObj#202). Here a driver executes effects as they come, and the
+//! simulator tests the order as part of the core.
+//!
+//! Two things need not be on this server's disk when they are sent: the entries in a leader's AppendEntries (§10.2.1),
+//! and commit and read indices, which name what a majority has synced.
 
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;

@@ -1,6 +1,11 @@
 //! Heartbeats (§3.4, §6.2): what a leader does at every heartbeat interval, and what a heartbeat does at a follower.
 //!
 //! Each heartbeat has a read round, so `reads` sends them.
+//!
+//! An idle leader also appends a no-op once per minute, to record cluster time (rule 6). If all servers restart,
+//! cluster time resumes from the last stamp in the log. After two idle hours without these entries, the sessions
+//! created meanwhile would seem to be up to two hours in the future, and be rejected. The no-ops also ensure that
+//! expiry waits at most a minute for a stamp.
 
 use core::time::Duration;
 

@@ -17,6 +17,13 @@
 //! | `search` | what is searched, and with which planted bug |
 //! | `starts` | what has happened before |
 //! | `hashed` | parts of states, hashed once |
+//!
+//! A specification in another language would drift from the code. stateright's actor layer runs Rust code, but persists
+//! a server's state atomically, whereas Raft servers lose data when a write is in progress or not yet confirmed. So
+//! this crate implements stateright's `Model` directly, and disk writes, confirmations and crashes are ordinary steps.
+//!
+//! Three reductions shrink the search without losing a relevant state: with empty logs the first candidate is n1, a
+//! crash drops the messages to the crashed server, and obsolete responses are removed.
 
 mod cluster;
 mod envelope;

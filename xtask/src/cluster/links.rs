@@ -1,8 +1,8 @@
 //! The links between the nodes, and which of them are cut, delayed or about to drop a message.
 //!
-//! A server dials each of its peers and sends only on links that it dialled (ADR 0006). With `--dial`, each of these directed links goes
-//! through a proxy of its own ([`super::proxy`]), so that each direction can be cut by itself, without root. Clients reach the nodes
-//! directly.
+//! A server dials each of its peers and sends only on links that it dialled. With `--dial`, each of these directed
+//! links goes through a proxy of its own ([`super::proxy`]), so that each direction can be cut by itself, without root.
+//! Clients reach the nodes directly.
 //!
 //! A running server cannot change whom it dials, so the proxies exist from the start, also those of nodes that may be added later.
 //! They and their conditions outlast restarts of the servers.

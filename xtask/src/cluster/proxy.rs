@@ -133,7 +133,7 @@ impl Proxy {
         Ok(())
     }
 
-    /// The end of one side ends both, as a link is either whole or closed (ADR 0006).
+    /// When one side closes, the other is closed too, because a link is never half open.
     async fn forward(&self, near: &mut TcpStream, far: &mut TcpStream) {
         let (from_near, mut to_near) = near.split();
         let (mut from_far, to_far) = far.split();

@@ -10,6 +10,15 @@
 //! that answered last.
 //!
 //! Frames arrive in the order in which they were queued and without gaps, until the connection ends.
+//!
+//! # Why links are one-way
+//! With a shared connection, two servers would have to agree on which of them dials, what happens if both do, and which
+//! connection is current after a restart. Instead, each server sends only on links that it has dialled, and responses
+//! use the peer's links. A server has two links to each peer: a control link for short, urgent messages, and a bulk
+//! link for entries and commands. Each pair of servers therefore has four connections.
+//!
+//! A connection belongs to one incarnation on each side. When it breaks, the queued messages are dropped, and the core
+//! resends those that are still needed.
 
 use std::io;
 use std::sync::Arc;
