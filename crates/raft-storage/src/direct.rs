@@ -1,8 +1,16 @@
 //! Writes that bypass the page cache (`O_DIRECT`), for the log.
 //!
-//! The cache only costs a log, which is written once and read when a server starts. Each byte is copied into it, each
-//! `fdatasync` scans its pages, and since it writes whole pages, the last one of a batch is written again with the next
-//! (`docs/internals/performance.md`).
+//! The log is written once and rarely read except at startup, so the cache only adds work. Each byte is copied into it,
+//! each `fdatasync` scans its pages, and the last page of a batch is written again with the next batch. Without the
+//! cache, a single write is a tenth faster, and writes a quarter of the bytes on a disk with 512-byte blocks. The price
+//! is a buffer of 2 MiB, and that startup reads the log from the disk.
+//!
+//! `fdatasync` still follows each write, because `O_DIRECT` does not flush the disk's own cache. If the file system or
+//! the disk does not support `O_DIRECT`, the same writes go through the page cache.
+//!
+//! `O_DSYNC` would save a system call, but that gains only 0.05 ms for 512 bytes and nothing for 4 KiB, and tests could
+//! no longer inject faults through `fdatasync`. `io_uring` would not help, because the disk thread has nothing else to
+//! do while it waits.
 
 use std::fs::File;
 use std::io;

@@ -29,6 +29,22 @@
 //!
 //! No checksum covers the bytes of another one: CRC(m · CRC(m)) is a constant, and the chain would no longer depend on
 //! what came before.
+//!
+//! # Why batches share no sector
+//! Recovery tells a torn write from corruption by whole sectors of filler. If batches shared a sector, a write would
+//! rewrite the end of a durable batch, and a tear there would look like corruption of acknowledged data. The price is
+//! half a sector per batch on average. ADR 0029 covers disks with larger blocks.
+//!
+//! A torn batch is discarded as a whole: none of it was acknowledged, and the protocol never wrote half a batch.
+//!
+//! # Why the header holds the position
+//! The log is a quarter smaller than with fixed fields in each record, and needs no separate records for a truncation
+//! or a snapshot. In return, a follower that catches up across an election syncs once more.
+//!
+//! Indices and stamps count from the header. Counting from the previous record would save a byte, but one corrupt
+//! record would then lose all that follow. A record's number is part of its checksum, so that two corrupt records
+//! cannot be taken for one and shift the rest. Records are not compressed, because that costs time and clients can
+//! compress their values.
 
 use bytes::Bytes;
 use raft_core::{ClusterTime, Entry, LogIndex, LogPosition, Payload, Term};
