@@ -6,6 +6,12 @@
 //! when no client can need it any more. In between, each reply is kept until the client says, with a later
 //! request, that it has received it. Only a command that changes nothing is not remembered: it may run again.
 //!
+//! # What identifies a session
+//! A session is identified by a client ID and a creation time. With the ID alone, an expired client could return with a
+//! later creation time, and a late copy of its old request would be taken for a new one. A known ID with another
+//! creation time is therefore refused as `SessionExpired`. That also separates two clients that pick the same 64 random
+//! bits. A client must pick a new ID for each session, and never change the session's creation time.
+//!
 //! # Why a command is never applied twice
 //! Say an envelope with creation time *b* was applied. While its session is in the table, a copy finds the kept reply, or a
 //! `lowest_unanswered` above its sequence. The session expires only at a stamp *t* with *b* + window < *t*
@@ -14,6 +20,10 @@
 //! no deadline, so limiting the deadline cannot break it.
 //!
 //! # Clients that write once
+//! Each `raftctl` command is a session of its own. If each were kept for ten minutes, 167 commands per second would
+//! fill the table of 100,000 sessions. With the short window below and the default timeout of 5 s, there is room for
+//! 16,000 per second.
+//!
 //! A session outlives its last deadline by a window, as other requests may follow. None can follow the highest sequence. From feature
 //! level 1 on such a request has a short window: a second instead of ten minutes. Its creation time is its own deadline
 //! ([`SessionHeader::only`]), so its session expires a second after that, and the argument above holds with the short window.
@@ -21,6 +31,10 @@
 //!
 //! Why not at the deadline, whatever the creation time? A late copy would find no session, and be refused as `DeadlinePassed`: its
 //! client would believe that the write was not applied, and write again.
+//!
+//! A request that closes the session would cost a round trip, and a killed client would never send it. Backdating the
+//! creation time by ten minutes would fail in a new cluster, whose clock does not go back that far. At level 0 the
+//! highest sequence is an ordinary one, so clients need not know the level.
 //!
 //! # Sessions and users
 //! While users are enabled, a session belongs to the first user that uses it: no other can read its replies or make the

@@ -1,4 +1,11 @@
-//! The likely row of a key, by its hash (ADR 0027). A hint may be missing or wrong: the table checks it.
+//! The likely row of a key, by its hash. A hint may be missing or wrong: the table checks it.
+//!
+//! In a large tree of keys, each step of a lookup is likely to miss the CPU cache. So a lookup tries the hints first,
+//! and searches the tree only if none leads to a row with its key. That saves a quarter of the store's time per write.
+//!
+//! An exact hash table would be slightly faster. But it would move all entries when it grows, and need a random seed to
+//! resist chosen keys, whereas the store must be a function of the log alone. A wrong hint only costs a search, so a
+//! fixed hash function is enough.
 
 use std::hint::black_box;
 
