@@ -1,4 +1,19 @@
-//! The program's allocator: mimalloc, and the system's for large blocks (ADR 0036).
+//! The program's allocator: mimalloc, and the system's for large blocks.
+//!
+//! Compaction frees hundreds of thousands of small blocks at once. The C library's allocator visits each of them again
+//! at a later allocation, which takes a tenth of all time under load, even if the store recycles more values. mimalloc
+//! avoids that, for about 10 MiB more memory on a small node.
+//!
+//! However, mimalloc copies a block to grow it. The rows of millions of keys are one block, and copying it takes longer
+//! than an election timeout. So large blocks come from the C library, which grows them by remapping pages. Containers
+//! made of small blocks would avoid the copy too, but add a step to each lookup. The library crates choose no
+//! allocator.
+//!
+//! The process turns off transparent huge pages, because the first use of each stalls the event loop, which quadruples
+//! the p99 of a write. mimalloc's `no_thp` is not enough: it only stops asking for them.
+//!
+//! Both allocators return free memory when writes pause or memory is short. mimalloc collects only the calling thread's
+//! pages, so the event loop has to call it too.
 #![expect(unsafe_code, reason = "the trait is unsafe; each call is passed on")]
 
 use std::alloc::{GlobalAlloc, Layout, System};

@@ -1,4 +1,4 @@
-//! etcd's command line, translated to the settings of raftd (ADR 0045).
+//! etcd's command line, translated to the settings of raftd.
 //!
 //! Owns: what each flag of etcd means here. Does not own: whether the resulting settings are valid together (`rules`).
 //!
@@ -9,6 +9,17 @@
 //! | `translate` | timers, storage and logging, and the order of it all |
 //! | `members`, `urls` | the addresses, names and the initial cluster; lists of URLs |
 //! | `security` | TLS, tokens and host names |
+//!
+//! Tools such as kubeadm write etcd's command line, and an operator cannot change it. Some flags restrict access, so
+//! ignoring one could open what the operator means to close. Every flag is therefore classified explicitly.
+//!
+//! Aliases for our own flags would not be enough: Go's syntax, lists of URLs, names and units do not map one to one.
+//! The translation yields ordinary settings, so the server knows nothing of this mode, and `--check-config` prints a
+//! file that starts the same server. A mix of `http` and `https` is refused, because TLS is configured for all clients
+//! or all peers, and not per socket.
+//!
+//! A new node learns its ID from the cluster (ADR 0054). Its position in the initial cluster would not work as an ID,
+//! because a node that joins later has another list. Nor would a hash of its name, which `member add` does not send.
 
 mod flags;
 mod given;
