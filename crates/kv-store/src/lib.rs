@@ -50,16 +50,7 @@
 //!
 //! # Feature levels
 //! The log says from which entry on each level holds ([`KvStore::raise_feature_level`]).
-//!
-//! | level | what is new |
-//! |---|---|
-//! | 0 | the first release |
-//! | 1 | the session of a client that writes once expires after a second ([`SessionHeader::only`]); a history may begin with a revision that changed no key ([`KvStore::begin_new_history`]) |
-//! | 2 | users and roles ([`auth`]); entries that name their sender |
-//! | 3 | operations ([`ops`]): ranges, nested transactions, leases in transactions, values of 1.5 MiB |
-//! | 4 | a request is one revision, however many keys it deletes or compares; small replies to transactions that read; long keys; imported keys; the roster of members |
-//! | 5 | nothing in the store: a larger state machine may have entries of its own, and an annex in snapshots |
-//! | 6 | snapshots keep the order in which each revision wrote its keys; the annex may have a second version |
+//! `docs/reference/versions.md` lists what each level enables.
 //!
 //! # Limits
 //! `model/limits.rs` has the limits of the store, each with its reason and what happens there.
