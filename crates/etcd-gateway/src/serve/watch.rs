@@ -93,7 +93,8 @@ async fn open(call: &Call) -> Result<WatchStream, Status> {
 
 impl WatchCall {
     async fn run(&mut self, mut requests: RequestStream) -> Result<(), Status> {
-        // The watches outlive the last request: in JSON that is mostly the first.
+        // The watches keep delivering events after the client has ended its stream of requests. A JSON client usually
+        // sends a single request, and then only reads.
         let mut has_more = true;
         loop {
             while let Some(message) = self.postponed.pop_front() {

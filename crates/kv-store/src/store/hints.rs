@@ -70,7 +70,8 @@ impl Hints {
     /// Makes room for a table that has grown by one row.
     pub(super) fn grow_for(&mut self, rows: usize) {
         if self.0.len() < buckets_for(rows) {
-            // One more bit of each hash counts, and either way the hint is in the key's bucket.
+            // Doubling the table adds one bit of the hash to the bucket index, so a key maps either to its old bucket
+            // or to the same position in the new half. Copying the old half keeps its hint valid in both cases.
             self.0.extend_from_within(..);
         }
     }

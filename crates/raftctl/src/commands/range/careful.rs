@@ -27,7 +27,8 @@ impl CarefulDelete {
     async fn exceeded_limit(&self, session: &Session) -> Result<Option<u64>, Error> {
         let statistics = session.client().node_details().await.and_then(|details| details.statistics);
         let Some(limit_bytes) = statistics.map(|statistics| statistics.max_history_bytes) else { return Ok(None) };
-        // A compaction makes room for a sixteenth, and so would reach a deletion that barely fits.
+        // A full history is compacted to 15/16 of its limit. That compaction would discard any larger deletion, even
+        // one that is within the limit.
         let room_bytes = limit_bytes - limit_bytes / 16;
 
         let wanted =
