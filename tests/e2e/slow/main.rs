@@ -27,6 +27,7 @@ mod life;
 mod local_cluster;
 mod local_cluster_controls;
 mod network;
+mod porcupine;
 mod prometheus;
 mod redis_exporter;
 mod redis_jobs;

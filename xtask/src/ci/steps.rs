@@ -12,7 +12,7 @@ const WASM_COMPILER: &str = "rustc-wasm";
 /// The steps that fail most often come first. Those that leave a core idle run beside the simulator.
 pub(super) const STEPS: &[(&str, Step)] = &[
     ("format", Step::Cargo("fmt --all --check")),
-    ("lints", Step::Cargo("clippy --workspace --all-targets --features raftd/s3 -- -D warnings")),
+    ("lints", Step::Cargo("clippy --workspace --all-targets --features raftd/s3,porcupine -- -D warnings")),
     ("docs", Step::Cargo("doc --workspace --no-deps --features raftd/s3")),
     (
         "lints without redis, of the portable forms",

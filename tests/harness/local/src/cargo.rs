@@ -86,7 +86,7 @@ pub fn build_as_tested(kind: &str, names: &[&str]) -> Result<Built> {
     match folder.and_then(Path::file_name).and_then(|name| name.to_str()) {
         // A benchmark measures the programs as users build them.
         Some("release") if kind == "--bin" => return build_programs(names, Profile::Release),
-        Some("slow") => command.args(["--profile=slow", "--features=raftd/s3"]),
+        Some("slow") => command.args(["--profile=slow", "--features=raftd/s3,porcupine"]),
         _ => command.arg("--profile=test"),
     };
     build(command.args(crate::IS_PORTABLE.then_some("--features=portable")))
