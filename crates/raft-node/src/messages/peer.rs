@@ -91,7 +91,7 @@ pub enum PeerMessage {
         /// The sender requests to join: no configuration that it knows names it with its disk (rule 2).
         is_newcomer: bool,
     },
-    /// The members' addresses, for a joining node.
+    /// The members' addresses, for a joining node or a member that has moved.
     Members {
         /// By node ID.
         members: Vec<(NodeId, String)>,

@@ -4,15 +4,19 @@
 //! outdated: the configuration, this server's list (`cluster`), or what another server has said. So no source hides
 //! another, and a link tries them in turn. A leader is elected even if all members have moved.
 //!
+//! The leader and a moved member may each lack the other's address. A member that both reach then gives the moved one
+//! *hints*: the addresses with which the others have introduced themselves.
+//!
 //! The leader corrects the configuration. It changes an address only if the member does not respond there and its disk
 //! does respond at the other one (`inquiry`), so an outdated list changes nothing.
 
 use std::collections::BTreeMap;
 
-use raft_core::{MAX_ADDRESS_BYTES, Member, MemberChange, NodeId, RoleName};
+use raft_core::{MAX_ADDRESS_BYTES, MAX_LEARNERS, MAX_VOTERS, Member, MemberChange, NodeId, RoleName};
 
 use super::Membership;
 use super::inquiry::Found;
+use crate::messages::peer::PeerMessage;
 use crate::observe::event::NodeEvent;
 use crate::replica::shared::Shared;
 
@@ -23,6 +27,8 @@ pub(super) struct Addresses {
     advertised: Option<String>,
     /// The addresses to join at which members have responded. These may lead to a load balancer, so they are only dialled.
     found: BTreeMap<NodeId, String>,
+    /// Where other members have said that servers are, while this one had no leader.
+    pub(super) hints: BTreeMap<NodeId, String>,
     checked: Checked,
 }
 
@@ -78,6 +84,38 @@ impl Membership {
         }
     }
 
+    /// Sends hints to a member that has introduced itself with `address`, if it has moved there.
+    pub(super) fn send_hints(&self, shared: &mut Shared, to: NodeId, address: &str) {
+        let Some(configuration) = shared.configuration() else { return };
+        let is_configured = |address| configuration.member(to).is_some_and(|member| member.address == address);
+        if address.split(',').any(is_configured) {
+            return;
+        }
+
+        let mut members = Vec::new();
+        for (id, member) in configuration.members() {
+            if let Some(peer) = self.peers.introduced(id)
+                && peer.disk == member.disk
+            {
+                members.push((id, peer.address.clone()));
+            }
+        }
+
+        shared.send(to, PeerMessage::Members { members });
+    }
+
+    pub(super) fn note_hints(&mut self, members: Vec<(NodeId, String)>) {
+        let hints = &mut self.addresses.hints;
+
+        for (id, address) in members {
+            if hints.len() < MAX_VOTERS + MAX_LEARNERS || hints.contains_key(&id) {
+                hints.insert(id, address);
+            }
+        }
+
+        self.note_change();
+    }
+
     /// All addresses at which server `id` may listen, separated by commas, the most trusted first.
     pub(super) fn addresses_of(&self, shared: &Shared, id: NodeId) -> String {
         let member = shared.configuration().and_then(|configuration| configuration.member(id));
@@ -99,6 +137,7 @@ impl Membership {
             told,
             introduced.map(|peer| &peer.address),
             self.addresses.found.get(&id),
+            self.addresses.hints.get(&id),
             self.peers.awaited_address(id),
         ];
 

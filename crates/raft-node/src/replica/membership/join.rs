@@ -151,8 +151,13 @@ impl Membership {
             let own = members.iter().find(|(id, _)| *id == shared.id());
             self.joining.id_status = own.map_or(IdStatus::Free, |(_, address)| IdStatus::Taken(Some(address.clone())));
         }
+
         if shared.seeks_members() {
-            members.into_iter().for_each(|(id, address)| self.peers.note_member_address(id, address));
+            for (id, address) in members {
+                self.peers.note_member_address(id, address);
+            }
+        } else if shared.leader().is_none() && !self.is_joining(shared) && !self.is_removed(shared) {
+            self.note_hints(members);
         }
     }
 

@@ -145,6 +145,7 @@ impl Membership {
         };
         servers.extend(self.peers.awaited.keys());
         servers.extend(self.peers.introduced.keys());
+        servers.extend(self.addresses.hints.keys());
         if !self.has_found_its_place(shared) {
             servers.extend(self.peers.member_addresses.keys());
         }
@@ -208,6 +209,7 @@ impl Membership {
         if introduced.len() >= MAX_TRACKED_NON_MEMBERS && !introduced.contains_key(&from.id) {
             return;
         }
+
         let before = introduced.insert(from.id, Introduced { disk: from.disk, address: address.clone() });
         if before.is_none_or(|before| before.address != address) {
             // It may have left the address at which it responded a moment ago.
@@ -215,17 +217,29 @@ impl Membership {
             self.inquiries.forget(from.id);
         }
         self.peers.has_changed = true;
+
+        // Hints only serve to find the leader.
+        if shared.leader() == Some(from.id) || shared.is_leader() {
+            self.addresses.hints.clear();
+        }
+
         let Some(configuration) = shared.configuration() else { return };
         if configuration.has(from.id, from.disk) {
+            // A joining node would take a list of members for the answer to its request.
+            if !is_newcomer {
+                self.send_hints(shared, from.id, &address);
+            }
             return self.correct_addresses(shared);
         }
         if configuration.is_empty() {
             return;
         }
+
         let is_id_taken = configuration.member(from.id).is_some();
         if is_id_taken && self.peers.foreign_disks.insert(from.id, from.disk) != Some(from.disk) {
             shared.events.push(NodeEvent::ForeignDisk { peer: from.id });
         }
+
         // A disk with a member's node ID was a member itself, and may not know yet that it was displaced.
         if is_newcomer || is_id_taken {
             // Of two addresses, the second is from its settings, like the one that a joining node gives.
