@@ -390,7 +390,7 @@ fn one_more_link_ends_the_unsolvable_partitions() {
 }
 
 #[test]
-fn the_troubleshooting_page_has_the_same_table() {
+fn the_page_of_messages_has_the_same_table() {
     let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/messages.md");
     let page = std::fs::read_to_string(page).unwrap();
     for scenario in &SCENARIOS {

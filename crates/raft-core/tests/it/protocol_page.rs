@@ -90,6 +90,6 @@ fn the_manual_explains_every_reason() {
         let words: Vec<&str> =
             text.split(' ').map(|word| if word.parse::<u64>().is_ok() { "N" } else { word }).collect();
         let text = words.join(" ");
-        assert!(manual.contains(&format!("`{text}`")), "troubleshooting.md does not explain `{text}`");
+        assert!(manual.contains(&format!("`{text}`")), "messages.md does not explain `{text}`");
     }
 }

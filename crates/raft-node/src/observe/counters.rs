@@ -2,7 +2,7 @@
 
 /// How often a replica has made each decision since its start. The counters never decrease.
 ///
-/// Durations, sizes and the use of limits are measured outside the replica, in [`Metrics`](crate::observe::metrics::Metrics).
+/// Durations, sizes and the use of limits are measured outside the replica, in [`Metrics`](crate::metrics::Metrics).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counters {
     /// Elections in which it was a candidate.

@@ -15,7 +15,8 @@ use crate::machine::feature_levels::FeatureLevels;
 use crate::machine::{RestoreError, StateMachine};
 use crate::messages::answer::Failure;
 
-/// Runs a [`DurableMachine`]. Start a [`Node`](crate::Node) with it, and read with [`Handle::view`](crate::Handle::view).
+/// Runs a [`DurableMachine`]. Start a [`Node`](crate::Node) with it, and read with
+/// [`Handle::view`](crate::Handle::view).
 ///
 /// The node resumes where the machine has stopped, so a restart takes no longer for a large state. If the machine has lost its
 /// state, it gets the leader's. The machine's files and the node's data directory belong together: to replace the
@@ -32,7 +33,8 @@ impl<D: DurableMachine> Durable<D> {
         Self { levels: machine.feature_levels(), machine: SharedMachine::new(machine), _type: PhantomData }
     }
 
-    /// Returns a view of the state as it is on this node, which may be behind the cluster. [`Handle::view`](crate::Handle::view) is never behind.
+    /// Returns a view of the state as it is on this node, which may be behind the cluster.
+    /// [`Handle::view`](crate::Handle::view) is never behind.
     ///
     /// # Errors
     /// If the machine fails, has stopped, or is being changed at this moment.
