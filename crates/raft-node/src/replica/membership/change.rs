@@ -70,6 +70,11 @@ impl Membership {
         wanted: MemberRequest,
         refusal: Option<Failure>,
     ) {
+        // The operator may have started another disk there since the last inquiry.
+        if let MemberRequest::Add { id, .. } = wanted {
+            self.inquiries.forget(id);
+        }
+
         let refusal = match shared.leader() {
             _ if shared.is_stopping => Failure::Stopping,
             None => Failure::NoLeader,
