@@ -85,6 +85,8 @@ pub(crate) enum RetryTarget {
     Elsewhere,
     /// At another server after a pause: this one is healthy but has no leader.
     Later,
+    /// At the same server after a pause: it needs more time.
+    Same,
 }
 
 /// What is renewed for the next attempt.

@@ -122,8 +122,8 @@ impl Call {
         }
         match self.request.encode(client, self.deadline, now) {
             Ok((body, payload)) => {
-                let (until, deadline) =
-                    (self.until(client.config.response_limit(self.attempts.sent), now), self.deadline);
+                let until = self.response_due(client, now);
+                let deadline = self.deadline;
                 self.attempts.begin(self.request.is_change(), until == deadline);
                 Action::Send { body, payload, until, deadline }
             }
@@ -157,10 +157,22 @@ impl Call {
             routing.learn_leader(&leader.address, now);
         }
         drop(routing);
-        let is_invalid = response.body.as_ref().is_err_and(|error| error.kind == RequestErrorKind::Invalid);
-        let next = self.attempts.classify_response(response.body);
+
+        let failed_with = |kind| response.body.as_ref().is_err_and(|error| error.kind == kind);
+        let is_invalid = failed_with(RequestErrorKind::Invalid);
+        let is_timeout = failed_with(RequestErrorKind::Timeout);
+
+        let mut next = self.attempts.classify_response(response.body);
         if is_invalid && self.request.fall_back(client) {
             return self.attempt(client, now);
+        }
+
+        // The leader is still waiting for a member, and no other server could take the request.
+        if is_timeout
+            && self.request.needs_leader()
+            && let Next::Retry(target) = &mut next
+        {
+            *target = RetryTarget::Same;
         }
         self.follow(client, next, payload, now)
     }
@@ -196,6 +208,7 @@ impl Call {
 
     fn retry(&mut self, client: &ClientState, target: RetryTarget, now: Instant) -> Action {
         match target {
+            RetryTarget::Same => return self.pause(client, now),
             RetryTarget::Elsewhere => client.routing().failed(&self.address, now),
             RetryTarget::Later => {
                 client.routing().move_on(&self.address, now);
@@ -230,6 +243,16 @@ impl Call {
     fn pause(&mut self, client: &ClientState, now: Instant) -> Action {
         let pause = client.draw_pause(&mut self.backoff);
         Action::Wait { until: self.until(pause, now) }
+    }
+
+    /// When an attempt that is sent now has failed.
+    fn response_due(&self, client: &ClientState, now: Instant) -> Instant {
+        let limit = client.config.response_limit(self.attempts.sent);
+        let until = self.until(limit, now);
+
+        // The leader gives its reason at the end of an attempt, and would miss the end of a very short one.
+        let leaves_little = self.deadline.saturating_duration_since(until) < limit / 2;
+        if leaves_little && self.request.needs_leader() { self.deadline } else { until }
     }
 
     /// When something ends that may take `limit`.

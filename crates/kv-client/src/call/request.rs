@@ -136,6 +136,11 @@ impl CallRequest {
         }
     }
 
+    /// Whether followers reject it instead of forwarding it.
+    pub(crate) const fn needs_leader(&self) -> bool {
+        matches!(self, Self::ChangeMembers { .. })
+    }
+
     /// Whether it may be retried although it may have been done. Writes are applied once (rule 8); a node that is the leader
     /// already, or a member that is already what was requested, is no further change. Only a leader of the cluster's choice
     /// would be chosen twice.

@@ -1,6 +1,6 @@
 //! Calls driven by hand: which action follows which report.
 
-use kv_store::api::{RequestError, RequestErrorKind};
+use kv_store::api::{MemberChange, RequestError, RequestErrorKind};
 use kv_store::ops::{Op, Write};
 use kv_store::protocol::PinId;
 use kv_store::{Command, Effect, Keys, Outcome, Refusal, Revision};
@@ -131,4 +131,33 @@ fn an_outlined_write_falls_back_under_the_same_sequence() {
     assert_eq!(sends(call.handle_connected(&client, &Greeting::default(), now)), older_form);
     // There is no third form.
     fails(call.handle_response(&client, response(Err(invalid)), Bytes::new(), now));
+}
+
+#[test]
+fn member_change_stays_with_a_leader_that_waits_and_ends_with_its_reason() {
+    for delay_ms in (0..4_000).step_by(100) {
+        let client = client();
+        let begin = Instant::now();
+        let change = MemberChange::Add { id: 4, address: "d:1".into(), becomes_voter: false };
+        let mut call = Call::new(CallRequest::ChangeMembers { change }, begin + TIMEOUT);
+
+        let mut now = begin + Duration::from_millis(delay_ms);
+        client.routing().learn_leader("leader:1", now);
+
+        let error = loop {
+            connects_to(call.attempt(&client, now), "leader:1");
+            let action = call.handle_connected(&client, &Greeting::default(), now);
+            let Action::Send { until, .. } = action else { panic!("{action:?}") };
+            assert!(until - now > Duration::from_millis(500), "after a delay of {delay_ms} ms");
+
+            now += (until - now) * 9 / 10;
+            let reason =
+                RequestError { kind: RequestErrorKind::Timeout, message: "silent".into(), maybe_applied: false };
+            let action = call.handle_response(&client, response(Err(reason)), Bytes::new(), now);
+            let Action::Wait { until } = action else { break fails(action) };
+            now = until;
+        };
+
+        assert_eq!(error, Error::new(crate::ErrorKind::Timeout, "silent"));
+    }
 }
