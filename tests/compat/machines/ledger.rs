@@ -28,7 +28,7 @@ pub(super) enum Command {
     Note { text: String, rate: Option<f64> },
 }
 
-/// A command with all that the machine was told about it. It is also the reply.
+/// A command with all that the machine received with it. It is also the reply.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Line {
     pub(super) index: u64,

@@ -21,7 +21,7 @@ pub(super) const IN_DIRECTORY: &str = "in-directory.json";
 pub(super) enum Situation {
     /// All earlier entries.
     Log,
-    /// A snapshot that the node has taken by itself. That of a durable machine is a checkpoint, without data.
+    /// A snapshot that the node has taken automatically. That of a durable machine is a checkpoint, without data.
     Snapshot,
     /// The snapshot of a backup. That of a durable machine is an export.
     Backup,

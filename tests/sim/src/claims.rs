@@ -64,7 +64,7 @@ fn claim_too_late(world: &mut World, node: usize) {
         }
     }
 
-    // Its former peers dial several times a second.
+    // Its former peers dial several times per second.
     world.heal_network();
     world.run_until(world.now + SECONDS);
 

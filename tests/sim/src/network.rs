@@ -32,7 +32,7 @@ pub(crate) struct Dialler {
     pub(crate) addresses: Vec<String>,
     /// When it dials next; other plans are void.
     pub(crate) next_attempt: Option<Time>,
-    /// What it has last told its server, while the link is down.
+    /// What it has last reported to its server, while the link is down.
     pub(crate) reported: Option<DialError>,
 }
 

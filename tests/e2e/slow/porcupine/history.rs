@@ -1,4 +1,4 @@
-//! What clients have asked, and what they were told.
+//! The requests of all clients, and their replies.
 
 use std::fmt;
 use std::fs::File;
@@ -112,7 +112,7 @@ impl History {
         self.calls.lock().unwrap().push(call);
     }
 
-    /// Tells the reader of the file what has happened to the cluster.
+    /// Records in the file what has happened to the cluster.
     pub(super) fn note(&self, event: &str) {
         self.write_line(format_args!("{} µs: --- {event}", self.now_us()));
     }

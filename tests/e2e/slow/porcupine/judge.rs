@@ -1,4 +1,4 @@
-//! Tells Porcupine what a key is, and asks for its verdict. The search for a linearization is all its own.
+//! The model of a key for Porcupine, and its verdicts. The search for a linearization is all its own.
 
 use std::collections::BTreeMap;
 use std::path::Path;
