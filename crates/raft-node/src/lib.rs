@@ -33,6 +33,9 @@
 //! That is a cluster of one node. For three, start each with [`NodeConfig::member`] and the same list of addresses. Any node then takes
 //! commands and reads through its [`Handle`], and the cluster works while a majority of the nodes does.
 //!
+//! The example needs `raft-node`, `serde` with the feature `derive`, and `tokio` with `macros` and `rt`. Take `raft-node` from raftd's
+//! repository, by path or through git: the name on crates.io belongs to another crate.
+//!
 //! # Choose a kind of machine
 //! | your state | implement | start with | write with | read with |
 //! |---|---|---|---|---|
