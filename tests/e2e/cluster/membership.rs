@@ -109,6 +109,43 @@ fn a_cluster_can_move_to_new_addresses() {
     cluster.leader();
 }
 
+/// As with a machine that replaces a broken one. No member knows its address, and its list lacks the leader.
+#[test]
+fn an_empty_disk_at_a_new_address_can_replace_a_member() {
+    let mut cluster = Cluster::start(3);
+    cluster.ctl().run(&["set", "k", "v"]).done();
+    let follower = cluster.leader() % 3 + 1;
+    let replaced = follower % 3 + 1;
+
+    let address = cluster.address(4);
+    let member = format!("{replaced}={address}");
+    let list = format!("{},{member}", cluster.member(follower));
+
+    let node = cluster.node(replaced);
+    node.kill();
+    std::fs::remove_dir_all(node.data()).unwrap();
+    node.set_flags(&["--listen", &address, "--cluster", &list]);
+    node.start();
+
+    let members = cluster.ctl_of(follower).run(&["member", "add", &member, "--wait"]).done();
+    assert_eq!(ids(&members, "voters"), [1, 2, 3]);
+    assert_eq!(peer_address(&members, replaced), Some(address.as_str()));
+}
+
+/// The leader's check of such an address takes longer than the command waits.
+#[test]
+fn a_silent_address_is_reported_as_unreachable() {
+    let cluster = Cluster::start(3);
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let member = format!("3={}", silent.local_addr().unwrap());
+
+    // On a busy machine, the leader's reason may come too late.
+    eventually(|| {
+        let answer = cluster.ctl_of(2).with("--timeout", "2s").run(&["member", "add", &member]).json();
+        answer.to_string().contains("unreachable at that address")
+    });
+}
+
 /// The node has reached no peer since its start.
 #[test]
 fn status_shows_the_addresses_of_unreachable_members() {

@@ -44,6 +44,7 @@ counts! {
     ClaimInTime => "servers that listed only themselves, lost their disk and rejoined",
     Contested => "second clusters that stopped serving when they were claimed",
     Move => "servers that moved to another address",
+    MoveWithoutDisk => "servers that moved and lost their disk",
     AddressCorrected => "addresses that a leader corrected",
     Typo => "wrong addresses that the operator gave",
     Crash => "power losses of a server",

@@ -16,7 +16,7 @@ use crate::frame::{Frame, FrameKind};
 pub struct Announcement {
     /// The highest feature level that the process supports.
     pub feature_level: u32,
-    /// The disk that the dialling server expects, if it knows it.
+    /// The disk that the sender expects at the other end, if it knows it.
     pub to_disk: Option<u128>,
     /// The server's limit for the cluster's feature level, whatever the members support.
     pub raise_to: Option<u32>,
@@ -62,7 +62,7 @@ impl Announcement {
         }
     }
 
-    /// Adds the disk that the dialling server expects.
+    /// Adds the disk that the sender expects.
     #[must_use]
     pub const fn with_to_disk(self, to_disk: Option<u128>) -> Self {
         Self { to_disk, ..self }

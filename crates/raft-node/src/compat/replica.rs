@@ -206,7 +206,7 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     /// Handles the result of an inquiry; `None` if no server responded that accepts peers.
     pub fn handle_inquired(&mut self, now: Instant, inquiry: Inquiry, answer: Option<&Welcome>) {
-        self.report(now, PeerEvent::Inquired { inquiry, answer: answer.cloned() });
+        self.report(now, PeerEvent::Inquired { inquiry, answer: answer.cloned(), announced: None });
     }
 
     fn report(&mut self, now: Instant, event: PeerEvent) {

@@ -201,7 +201,8 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
 
     /// Handles the completed handshake of this server's link to `peer`.
     pub fn handle_link_up(&mut self, now: Instant, peer: NodeId, link: LinkKind, welcome: Welcome) {
-        for event in PeerEvent::of_link_up(peer, link, welcome, None) {
+        let events = self.handshakes().lock().events_of_link(peer, link, welcome, None);
+        for event in events {
             self.step(now, event.into());
         }
     }

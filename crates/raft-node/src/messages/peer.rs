@@ -91,7 +91,8 @@ pub enum PeerMessage {
         /// The sender requests to join: no configuration that it knows names it with its disk (rule 2).
         is_newcomer: bool,
     },
-    /// The members' addresses, for a joining node or a member that has moved.
+    /// The members' addresses, for a joining node or a member that has moved. For the leader: where a new disk asks
+    /// for a member's place.
     Members {
         /// By node ID.
         members: Vec<(NodeId, String)>,

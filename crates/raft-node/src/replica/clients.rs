@@ -172,7 +172,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         if !overdue.is_empty() {
             for (request, kind) in overdue {
                 let failure = match kind {
-                    Kind::MemberChange => self.membership.take_overdue_change(&self.shared, request),
+                    Kind::MemberChange => self.membership.take_overdue_change(request),
                     Kind::Command | Kind::Read | Kind::Transfer | Kind::StateCopy => Failure::Timeout,
                 };
                 self.shared.fail(request, failure);

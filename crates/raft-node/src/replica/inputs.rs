@@ -38,10 +38,10 @@ pub enum PeerEvent {
     /// An incoming link has ended.
     IncomingLinkDown { peer: NodeId, link: LinkKind },
 
-    /// A server of another cluster has dialled this one, and expects a member here.
+    /// A handshake has shown that a cluster to which this server does not belong takes it for a member.
     Claimed(Claim),
     /// An inquiry has ended. There is no answer unless a server has responded that accepts peers.
-    Inquired { inquiry: Inquiry, answer: Option<Welcome> },
+    Inquired { inquiry: Inquiry, answer: Option<Welcome>, announced: Option<Announcement> },
     /// The search for members has found a server, which has a `cluster` if it has formed or joined one.
     Found { id: NodeId, address: String, cluster: Option<ClusterId> },
 }

@@ -55,8 +55,8 @@ impl<M: StateMachine, W> Replica<M, W> {
                 Some(forming) => forming.handle_claim(&mut self.shared, claim),
                 None => self.contest.handle_claim(&mut self.shared, claim),
             },
-            PeerEvent::Inquired { inquiry, answer } => {
-                self.membership.handle_inquired(&mut self.shared, inquiry, answer.as_ref());
+            PeerEvent::Inquired { inquiry, answer, announced } => {
+                self.membership.handle_inquired(&mut self.shared, inquiry, answer.as_ref(), announced);
             }
             PeerEvent::Found { id, address, cluster } => self.handle_found(id, address, cluster),
         }

@@ -61,26 +61,12 @@ pub(crate) fn identity_of_dialer(hello: &PeerHello) -> Option<PeerIdentity> {
     Some(PeerIdentity { id, disk: DiskId(hello.disk), incarnation: Incarnation(hello.incarnation) })
 }
 
+/// The identity of server `id`, which has sent `welcome`.
+const fn identity_of_acceptor(id: NodeId, welcome: &Welcome) -> PeerIdentity {
+    PeerIdentity { id, disk: DiskId(welcome.disk), incarnation: Incarnation(welcome.incarnation) }
+}
+
 impl PeerEvent {
-    /// The events of a link that has come up, in their order: the server must know whom the link reaches before it
-    /// sends on it. `announced` is missing if the link has ended again.
-    #[must_use]
-    pub fn of_link_up(peer: NodeId, link: LinkKind, welcome: Welcome, announced: Option<Announcement>) -> Vec<Self> {
-        let process =
-            PeerIdentity { id: peer, disk: DiskId(welcome.disk), incarnation: Incarnation(welcome.incarnation) };
-        let mut events = Vec::new();
-
-        if let Some(announced) = announced {
-            events.push(Self::Announced { from: process, announced });
-        }
-        if link == LinkKind::Control {
-            events.push(Self::Reached(process));
-        }
-        events.push(Self::LinkUp { peer, link, client_address: welcome.client_address });
-
-        events
-    }
-
     /// The event for a server that the search has found at `address`; `None` if its node ID is 0.
     #[must_use]
     pub fn of_found(address: String, welcome: &Welcome) -> Option<Self> {
@@ -171,6 +157,7 @@ impl HandshakeView {
         }
 
         let welcome = self.admit(hello, serves)?;
+        let mut ours = self.announcement();
 
         if let Role::Peer(peer) = &hello.role
             && let Some(from) = identity_of_dialer(peer)
@@ -178,9 +165,10 @@ impl HandshakeView {
             events.push(PeerEvent::Announced { from, announced: *announced });
             self.check_announcement(peer.id, announced)?;
             self.check_disk(peer.id, from.disk, is_connected)?;
+            ours.to_disk = self.disk_of(from.id);
         }
 
-        Ok((welcome, self.announcement()))
+        Ok((welcome, ours))
     }
 
     /// Decides on the server that has accepted this node's link to `peer`, by the rules of [`Self::accept`].
@@ -197,6 +185,34 @@ impl HandshakeView {
         self.check_disk(welcome.id, DiskId(welcome.disk), is_connected)?;
         self.check_welcome(peer, welcome)?;
         self.check_announcement(welcome.id, announced)
+    }
+
+    /// The events of a link that has come up, in their order: the server must know whom the link reaches before it
+    /// sends on it. `announced` is missing if the link has ended again.
+    #[must_use]
+    pub fn events_of_link(
+        &self,
+        peer: NodeId,
+        link: LinkKind,
+        welcome: Welcome,
+        announced: Option<Announcement>,
+    ) -> Vec<PeerEvent> {
+        let process = identity_of_acceptor(peer, &welcome);
+        let mut events = Vec::new();
+
+        if let Some(announced) = announced {
+            events.push(PeerEvent::Announced { from: process, announced });
+
+            // Former peers cannot dial a server that has lost its address together with its disk.
+            let claim = self.claim_by(welcome.cluster, self.id, &announced);
+            events.extend(claim.map(PeerEvent::Claimed));
+        }
+        if link == LinkKind::Control {
+            events.push(PeerEvent::Reached(process));
+        }
+        events.push(PeerEvent::LinkUp { peer, link, client_address: welcome.client_address });
+
+        events
     }
 
     /// Accepts or rejects a connection by its hello alone.
@@ -228,8 +244,14 @@ impl HandshakeView {
     /// The claim of a dialler that belongs to another cluster, and has a member with another disk at this address.
     pub(crate) fn claim_in(&self, hello: &Hello, announced: &Announcement) -> Option<Claim> {
         let Role::Peer(peer) = &hello.role else { return None };
-        let cluster = ClusterId(hello.cluster?);
         let id = NodeId::new(peer.to)?;
+
+        self.claim_by(hello.cluster, id, announced)
+    }
+
+    /// The claim of a server of `cluster` that takes this one for its member `id`.
+    fn claim_by(&self, cluster: Option<u128>, id: NodeId, announced: &Announcement) -> Option<Claim> {
+        let cluster = ClusterId(cluster?);
 
         let is_other_disk = announced.to_disk? != self.disk.0;
         (is_other_disk && self.cluster != Some(cluster)).then_some(Claim { cluster, id })
@@ -331,10 +353,13 @@ impl HandshakeView {
     /// the members.
     #[must_use]
     pub fn announcement_to(&self, to: NodeId) -> Announcement {
-        let disk = self.members.iter().find(|(id, _)| *id == to).map(|(_, disk)| disk.0);
-        let mut announcement = self.announcement().with_to_disk(disk);
+        let mut announcement = self.announcement().with_to_disk(self.disk_of(to));
         announcement.is_invitation = self.invited.contains(&to);
         announcement
+    }
+
+    fn disk_of(&self, member: NodeId) -> Option<u128> {
+        self.members.iter().find(|(id, _)| *id == member).map(|(_, disk)| disk.0)
     }
 
     /// Checks the feature level that server `id` announces, on a link in either direction: a server that cannot read

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use raft_core::{DiskId, NodeId};
+use raft_net::LinkKind;
 use raft_node::driver::PeerEvent;
-use raft_node::{Answer, ChangeRefusal, Failure, MemberRequest, PeerIdentity, PeerMessage};
+use raft_node::{Answer, ChangeRefusal, Failure, MemberRequest, PeerIdentity, PeerMessage, Serves};
 
 use crate::cluster::{Cluster, WithLists, address_of, n};
 
@@ -116,14 +117,78 @@ fn member_can_move_again_right_after_it_was_found() {
 fn address_of_another_clusters_server_is_refused_as_such() {
     let mut cluster = Cluster::formed(3, 6);
     let leader = cluster.leader();
-    let id = cluster.follower();
+    let follower = cluster.follower();
 
     cluster.add_joining_node(n(4), &[]);
     cluster.server(n(4)).listed.insert(n(4), address_of(n(4)));
     cluster.start(n(4));
     assert!(cluster.run_until(|cluster| cluster.replica(n(4)).cluster().is_some()));
 
-    let change = cluster.change(leader, MemberRequest::Add { id, address: address_of(n(4)), becomes_voter: false });
-    let refusal = Failure::ChangeRefused(ChangeRefusal::AnotherCluster { id });
+    for id in [follower, n(4)] {
+        let change = cluster.change(leader, MemberRequest::Add { id, address: address_of(n(4)), becomes_voter: false });
+        let refusal = Failure::ChangeRefused(ChangeRefusal::AnotherCluster { id });
+        assert_eq!(cluster.wait_for_answer(change), Answer::Failed(refusal));
+    }
+}
+
+#[test]
+fn new_id_at_a_members_address_is_refused_as_such() {
+    let mut cluster = Cluster::formed(3, 7);
+    let leader = cluster.leader();
+    let found = cluster.follower();
+
+    let request = MemberRequest::Add { id: n(4), address: address_of(found), becomes_voter: false };
+    let change = cluster.change(leader, request);
+
+    let refusal = Failure::ChangeRefused(ChangeRefusal::AnotherServer { id: n(4), found });
     assert_eq!(cluster.wait_for_answer(change), Answer::Failed(refusal));
+}
+
+#[test]
+fn follower_reports_an_empty_disk_that_does_not_know_the_leader() {
+    let mut cluster = Cluster::formed(3, 8);
+    let leader = cluster.leader();
+    let id = cluster.follower();
+
+    cluster.crash(id);
+    cluster.wipe(id);
+    cluster.server(id).listed.insert(id, elsewhere(id));
+    cluster.program.advertised.insert(id, elsewhere(id));
+    move_away(&mut cluster, &[id]);
+    cluster.cut.extend([(id, leader), (leader, id)]);
+    cluster.start(id);
+
+    let disk = cluster.disk_id(id);
+    assert!(cluster.run_until(|cluster| cluster.configuration(leader).has(id, disk)));
+    assert_eq!(addresses(&cluster, leader)[&id], elsewhere(id));
+}
+
+#[test]
+fn founder_that_moves_before_it_has_formed_is_dialled_at_its_new_address() {
+    let mut cluster = Cluster::stopped(3, 9);
+    let (first, moved) = (n(1), n(3));
+    cluster.start_all();
+    while cluster.replica(first).cluster().is_none() {
+        if !cluster.step() {
+            cluster.pass_time_to(cluster.now.after(Duration::from_secs(1)));
+        }
+    }
+
+    cluster.crash(moved);
+    cluster.program.advertised.insert(moved, elsewhere(moved));
+    cluster.cut.extend([(first, moved), (n(2), moved)]);
+    cluster.start(moved);
+    assert_eq!(cluster.replica(moved).cluster(), None);
+
+    let ours = cluster.running(moved).server.handshakes().lock().clone();
+    let theirs = cluster.running(first).server.handshakes().lock().clone();
+    let hello = ours.hello(first, LinkKind::Control);
+    let serves = Serves { clients: true, peers: true };
+    let accepted = theirs.accept(&hello, &ours.announcement_to(first), serves, |_, _| false, &mut Vec::new());
+    let (welcome, announced) = accepted.unwrap();
+    for event in ours.events_of_link(first, LinkKind::Control, welcome, Some(announced)) {
+        cluster.handle(moved, event);
+    }
+
+    assert!(cluster.run_until(|cluster| cluster.running(first).peers[&moved].contains(&elsewhere(moved))));
 }

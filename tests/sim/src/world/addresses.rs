@@ -7,7 +7,7 @@ use kv_store::api::{MemberChange, RequestBody};
 
 use super::World;
 use crate::coverage::Count;
-use crate::node::Node;
+use crate::node::{DiskState, Node};
 use crate::random::Random;
 use crate::scenario::PlannedFault;
 use crate::time::SECONDS;
@@ -29,6 +29,12 @@ impl World {
         let informed = if choice.chance(500) { all } else { moving };
         for node in informed {
             self.update_flags(node);
+        }
+
+        // A machine that replaces a broken one has a new disk too.
+        if choice.chance(300) && self.node(node).disk_state == DiskState::Sound && self.may_lose(node) {
+            self.coverage.count(Count::MoveWithoutDisk);
+            self.wipe(node, fault.lasts);
         }
     }
 

@@ -1,6 +1,6 @@
 //! Handshakes that only ask who is there: a leader checks an address, and a joining node searches for members.
 
-use raft_net::{Hello, Welcome};
+use raft_net::{Announcement, Hello, Welcome};
 use raft_node::driver::{PeerEvent, Search};
 use raft_node::{HandshakeView, Inquiry};
 
@@ -28,12 +28,13 @@ impl World {
         let id = process.identity.id;
 
         let answer = self.ask(node, &inquiry.address, &HandshakeView::address_check());
-        let found = answer.as_ref().map(|welcome| welcome.id);
+        let found = answer.as_ref().map(|(welcome, _)| welcome.id);
         self.trace.line(self.now, || format!("{id} looks for {} at {}: {found:?}", inquiry.id, inquiry.address));
         self.coverage.add(Count::Inquiry, answer.is_ok().into());
 
-        let delay = if answer == Err(DialError::Silence) { TIMEOUT } else { self.draw_round_trip() };
-        self.report_after(delay, node, number, PeerEvent::Inquired { inquiry, answer: answer.ok() });
+        let delay = if matches!(answer, Err(DialError::Silence)) { TIMEOUT } else { self.draw_round_trip() };
+        let (answer, announced) = answer.ok().unzip();
+        self.report_after(delay, node, number, PeerEvent::Inquired { inquiry, answer, announced });
     }
 
     pub(super) fn update_search(&mut self, node: usize, process: &mut Process, search: Search) {
@@ -55,7 +56,7 @@ impl World {
 
         let hello = process.server.handshakes().lock().inquiry();
         for address in process.search.clone() {
-            if let Ok(welcome) = self.ask(node, &address, &hello)
+            if let Ok((welcome, _)) = self.ask(node, &address, &hello)
                 && let Some(found) = PeerEvent::of_found(address, &welcome)
             {
                 self.arrive(node, number, ProcessEvent::of(found));
@@ -65,11 +66,13 @@ impl World {
         self.schedule(self.now + SEARCH_INTERVAL, Event::Search { node, process: number });
     }
 
-    fn ask(&self, from: usize, address: &str, hello: &Hello) -> Result<Welcome, DialError> {
+    fn ask(&self, from: usize, address: &str, hello: &Hello) -> Result<(Welcome, Announcement), DialError> {
         let to = self.reach(from, address)?;
         let process = self.node(to).process.as_ref().ok_or(DialError::Silence)?;
 
-        process.server.handshakes().lock().admit(hello, SERVES).map_err(|_| DialError::Rejected)
+        let view = process.server.handshakes().lock();
+        let answer = view.accept(hello, &Announcement::default(), SERVES, |_, _| false, &mut Vec::new());
+        answer.map_err(|_| DialError::Rejected)
     }
 
     fn draw_round_trip(&mut self) -> Time {

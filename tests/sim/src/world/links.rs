@@ -187,8 +187,9 @@ impl World {
 
         let agreed = accepted.and_then(|(welcome, announced)| {
             let is_connected = |id, disk| self.has_incoming_link(from, id, disk);
-            dialler.server.handshakes().lock().check_acceptor(peer, &welcome, &announced, is_connected)?;
-            Ok((welcome, announced))
+            let view = dialler.server.handshakes().lock();
+            view.check_acceptor(peer, &welcome, &announced, is_connected)?;
+            Ok(view.events_of_link(peer, link, welcome, Some(announced)))
         });
 
         for event in events {
@@ -196,8 +197,8 @@ impl World {
             self.arrive(to, acceptor_process, ProcessEvent::of(event));
         }
 
-        let (welcome, announced) = match agreed {
-            Ok(response) => response,
+        let dialler_events = match agreed {
+            Ok(events) => events,
             Err(refusal) => {
                 self.coverage.count(Count::HandshakeRefused);
                 self.trace.line(self.now, || format!("{dialler_id} gets no link to {peer}: {refusal}"));
@@ -209,7 +210,7 @@ impl World {
         };
 
         self.network.link(from, to, link).up = Some((dialler_process, acceptor_process));
-        for event in PeerEvent::of_link_up(peer, link, welcome, Some(announced)) {
+        for event in dialler_events {
             self.arrive(from, dialler_process, ProcessEvent::of(event));
         }
 

@@ -103,7 +103,8 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             }
         }
 
-        for event in PeerEvent::of_link_up(peer, link, welcome, announced) {
+        let events = self.server.handshakes().lock().events_of_link(peer, link, welcome, announced);
+        for event in events {
             self.report(event);
         }
     }
@@ -162,9 +163,9 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
         let results = self.links.results.clone();
 
         tokio::spawn(async move {
-            let answer = dial::inquire(address, &dialer, &logger).await;
+            let (answer, announced) = dial::inquire(address, &dialer, &logger).await.unzip();
             // The loop may have ended.
-            let _ = results.send(PeerEvent::Inquired { inquiry, answer }.into()).await;
+            let _ = results.send(PeerEvent::Inquired { inquiry, answer, announced }.into()).await;
         });
     }
 

@@ -98,15 +98,16 @@ impl PeerDialer {
     }
 
     /// Runs a handshake, and closes the connection.
-    async fn ask(&self, dialer: &Dialer, hello: &Hello) -> Result<Welcome, ConnectError> {
+    async fn ask(&self, dialer: &Dialer, hello: &Hello) -> Result<(Welcome, Announcement), ConnectError> {
         let (encryption, nothing) = (self.encryption.as_deref(), Announcement::default());
-        let (_, welcome, _) = dialer.open(encryption, hello, &nothing, INQUIRE_TIMEOUT, MAX_PEER_FRAME_BYTES).await?;
-        Ok(welcome)
+        let (_, welcome, announced) =
+            dialer.open(encryption, hello, &nothing, INQUIRE_TIMEOUT, MAX_PEER_FRAME_BYTES).await?;
+        Ok((welcome, announced))
     }
 }
 
 /// Returns which server responds at `address`; `None` if none does that accepts peers.
-pub(crate) async fn inquire(address: String, peers: &PeerDialer, logger: &Logger) -> Option<Welcome> {
+pub(crate) async fn inquire(address: String, peers: &PeerDialer, logger: &Logger) -> Option<(Welcome, Announcement)> {
     let dialer = Dialer::new(&address).allowing_for_distance();
     let inquiry = HandshakeView::address_check();
     let clients_only_probe = peers.view.lock().clients_only_probe();
@@ -121,9 +122,9 @@ pub(crate) async fn inquire(address: String, peers: &PeerDialer, logger: &Logger
     }
 
     match answer {
-        Ok(welcome) => Some(welcome),
+        Ok(answer) => Some(answer),
         Err(error) => {
-            logger.info(Subject::Node, format!("no member reachable: {error}"));
+            logger.info(Subject::Node, format!("checked an address and found no node there: {error}"));
             None
         }
     }
@@ -142,7 +143,7 @@ pub(crate) async fn find_members(
         for dialer in &dialers {
             let hello = peers.view.lock().inquiry();
             match peers.ask(dialer, &hello).await {
-                Ok(welcome) => {
+                Ok((welcome, _)) => {
                     let Some(event) = PeerEvent::of_found(dialer.address().to_owned(), &welcome) else { continue };
                     if found.send(event.into()).await.is_err() {
                         return;

@@ -4,6 +4,8 @@
 //! from forming a second, empty cluster. But its former peers are dialling it. So it listens for a moment before it forms a
 //! cluster alone, and joins theirs if it is claimed.
 //!
+//! An empty disk at a new address is dialled by no one. It is claimed by the members that it dials itself.
+//!
 //! A claim may come too late, for example after a partition. The new cluster may have acknowledged writes by then, so only an
 //! operator can discard it. It is *contested*, and serves nothing for as long as the claims go on.
 

@@ -188,7 +188,7 @@ impl Membership {
             return None;
         }
 
-        // All are asked at once. One after the other, the first answer could expire before the second has come.
+        // All are asked at once, because a silent address takes seconds.
         let expected = Found::Disk(member.disk);
         let at_configured = self.inquiries.server_at(shared.now, id, &member.address);
         candidates.retain(|address| self.inquiries.server_at(shared.now, id, address) == Some(expected));

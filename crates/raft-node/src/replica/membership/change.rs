@@ -58,7 +58,16 @@ struct Change {
     /// The position of its configuration in the log, once it is there.
     begun: Option<LogPosition>,
     /// Why it could not begin yet, if known.
-    obstacle: Option<ChangeRefusal>,
+    obstacle: Option<Failure>,
+}
+
+/// Why a change does not begin.
+enum Hindrance {
+    /// The inquiry at this server's address has no result yet.
+    Unchecked(NodeId),
+    /// This server has not requested to join, or has not responded.
+    NotMet(NodeId),
+    Refused(ChangeRefusal),
 }
 
 impl Membership {
@@ -105,82 +114,100 @@ impl Membership {
         if change.begun.is_some() {
             return Ok(());
         }
-        let outcome = match self.resolve(shared, change) {
-            Ok(Some(changes)) => self.change(shared, changes).map(Some),
-            Ok(None) => Ok(None),
-            Err(refusal) => Err(refusal),
-        };
+
+        let resolved = self.resolve(shared, change);
+        let outcome = resolved.and_then(|changes| self.change(shared, changes).map_err(Hindrance::Refused));
+
         match outcome {
-            Ok(begun) => change.begun = begun,
-            Err(
-                // A server that lost its leadership in this very step answers in `answer_changes`.
-                ChangeRefusal::TermNotCommitted | ChangeRefusal::HandingOver { .. } | ChangeRefusal::NotLeader { .. },
-            ) => {}
-            // An operator cannot know when the leader raises the feature level.
-            Err(ChangeRefusal::UnderWay { index }) if self.levels.last_raise == Some(index) => {}
-            // The server may have been started, or stopped, a moment ago.
-            Err(obstacle @ (ChangeRefusal::NotReached { .. } | ChangeRefusal::StillAlive { .. })) => {
-                change.obstacle = Some(obstacle);
+            Ok(position) => change.begun = Some(position),
+
+            // An inquiry at a silent address may outlast the request. What an earlier one has shown says more.
+            Err(Hindrance::Unchecked(id)) => {
+                change.obstacle.get_or_insert(Failure::ChangeRefused(ChangeRefusal::NotReached { id }));
             }
-            Err(refusal) => return Err(refusal),
+            Err(Hindrance::NotMet(id)) => change.obstacle = Some(Failure::NotMet { id }),
+            // The server may have been started, or stopped, a moment ago.
+            Err(Hindrance::Refused(
+                refusal @ (ChangeRefusal::NotReached { .. } | ChangeRefusal::StillAlive { .. }),
+            )) => {
+                change.obstacle = Some(Failure::ChangeRefused(refusal));
+            }
+
+            // A server that lost its leadership in this very step answers in `answer_changes`.
+            Err(Hindrance::Refused(
+                ChangeRefusal::TermNotCommitted | ChangeRefusal::HandingOver { .. } | ChangeRefusal::NotLeader { .. },
+            )) => change.obstacle = Some(Failure::NotBegun),
+            // An operator cannot know when the leader raises the feature level.
+            Err(Hindrance::Refused(ChangeRefusal::UnderWay { index })) if self.levels.last_raise == Some(index) => {
+                change.obstacle = Some(Failure::NotBegun);
+            }
+
+            Err(Hindrance::Refused(refusal)) => return Err(refusal),
         }
         Ok(())
     }
 
-    /// Converts the request for the protocol; `None` if the server to add is not known yet.
-    fn resolve(&mut self, shared: &Shared, change: &Change) -> Result<Option<Vec<MemberChange>>, ChangeRefusal> {
+    /// Converts the request for the protocol.
+    fn resolve(&mut self, shared: &Shared, change: &Change) -> Result<Vec<MemberChange>, Hindrance> {
         let member = |id| shared.configuration().and_then(|configuration| configuration.member(id));
-        Ok(match &change.wanted {
-            MemberRequest::Promote { id } => Some(vec![MemberChange::Promote { id: *id }]),
-            MemberRequest::Remove { id } if member(*id).is_none() => {
-                return Err(ChangeRefusal::UnknownMember { id: *id });
+
+        match change.wanted {
+            MemberRequest::Promote { id } => Ok(vec![MemberChange::Promote { id }]),
+            MemberRequest::Remove { id } if member(id).is_none() => {
+                Err(Hindrance::Refused(ChangeRefusal::UnknownMember { id }))
             }
-            MemberRequest::Remove { id } => Some(vec![MemberChange::Remove { id: *id }]),
-            MemberRequest::Add { id, address, becomes_voter } => {
-                let (id, address, becomes_voter) = (*id, address.clone(), *becomes_voter);
+            MemberRequest::Remove { id } => Ok(vec![MemberChange::Remove { id }]),
+            MemberRequest::Add { id, ref address, becomes_voter } => {
                 let known = member(id);
-                let Some(disk) = self.find_disk(shared.now, id, &address, known)? else { return Ok(None) };
+                let disk = self.find_disk(shared.now, id, address, known)?;
+
                 let is_other = known.is_some_and(|known| known.disk != disk);
                 if becomes_voter && known.is_some() && !is_other && !has_responded(shared, id, change.since) {
-                    return Ok(None);
+                    return Err(Hindrance::NotMet(id));
                 }
-                let member = Member { disk, address };
+
+                let member = Member { disk, address: address.clone() };
                 let add = MemberChange::AddLearner { id, member: member.clone(), becomes_voter };
-                Some(if is_other { vec![MemberChange::Replace { id, member }, add] } else { vec![add] })
+                Ok(if is_other { vec![MemberChange::Replace { id, member }, add] } else { vec![add] })
             }
-        })
+        }
     }
 
-    /// The disk of server `id`, which is to be reached at `address`; `None` if that is not known yet.
+    /// The disk of server `id`, which is to be reached at `address`.
     fn find_disk(
         &mut self,
         now: Instant,
         id: NodeId,
         address: &str,
         known: Option<&Member>,
-    ) -> Result<Option<DiskId>, ChangeRefusal> {
+    ) -> Result<DiskId, Hindrance> {
         let introduced = self.peers.introduced(id).map(|introduced| introduced.disk);
-        match known {
-            // A server must request to join before it is added, which shows that it has found its cluster.
-            None if introduced.is_none() => {
-                self.peers.await_server(now, id, address);
-                return Ok(None);
-            }
-            // Nothing changes, so the member need not respond: it may be down.
-            Some(known) if known.address == address && introduced.is_none_or(|disk| disk == known.disk) => {
-                return Ok(Some(known.disk));
-            }
-            None | Some(_) => {}
+
+        // Nothing changes, so the member need not respond: it may be down.
+        if let Some(known) = known
+            && known.address == address
+            && introduced.is_none_or(|disk| disk == known.disk)
+        {
+            return Ok(known.disk);
+        }
+
+        // A server must request to join before it is added, which shows that it has found its cluster.
+        let unchecked = known.map(|known| known.disk).or(introduced);
+        if unchecked.is_none() {
+            self.peers.await_server(now, id, address);
         }
         if self.inquiries.are_skipped {
-            return Ok(known.map(|known| known.disk).or(introduced));
+            return unchecked.ok_or(Hindrance::NotMet(id));
         }
+
         match self.inquiries.server_at(now, id, address) {
-            None | Some(Found::NotJoined) => Ok(None),
-            Some(Found::Disk(disk)) => Ok(Some(disk)),
-            Some(Found::Another(found)) => Err(ChangeRefusal::AnotherServer { id, found }),
-            Some(Found::OtherCluster) => Err(ChangeRefusal::AnotherCluster { id }),
-            Some(Found::NoServer) => Err(ChangeRefusal::NotReached { id }),
+            Some(Found::Another(found)) => Err(Hindrance::Refused(ChangeRefusal::AnotherServer { id, found })),
+            Some(Found::OtherCluster) => Err(Hindrance::Refused(ChangeRefusal::AnotherCluster { id })),
+            _ if unchecked.is_none() => Err(Hindrance::NotMet(id)),
+            Some(Found::Disk(disk)) => Ok(disk),
+            Some(Found::NotJoined) => Err(Hindrance::NotMet(id)),
+            Some(Found::NoServer) => Err(Hindrance::Refused(ChangeRefusal::NotReached { id })),
+            None => Err(Hindrance::Unchecked(id)),
         }
     }
 
@@ -217,21 +244,12 @@ impl Membership {
     }
 
     /// Removes the change of `request`, whose deadline has passed, and returns why it was not done.
-    pub(in crate::replica) fn take_overdue_change(&mut self, shared: &Shared, request: RequestId) -> Failure {
-        let change = self.changes.0.iter().position(|change| change.request == request);
-        let Some(Change { wanted, since, begun, obstacle, .. }) = change.map(|place| self.changes.0.remove(place))
-        else {
-            return Failure::Timeout;
-        };
-        let is_silent = |id| {
-            let is_member = shared.configuration().is_some_and(|configuration| configuration.member(id).is_some());
-            if is_member { !has_responded(shared, id, since) } else { self.peers.introduced(id).is_none() }
-        };
-        match (begun, obstacle, wanted) {
-            (Some(_), ..) => Failure::Timeout,
-            (None, Some(obstacle), _) => Failure::ChangeRefused(obstacle),
-            (None, None, MemberRequest::Add { id, .. }) if is_silent(id) => Failure::NotMet { id },
-            (None, None, _) => Failure::NotBegun,
+    pub(in crate::replica) fn take_overdue_change(&mut self, request: RequestId) -> Failure {
+        let place = self.changes.0.iter().position(|change| change.request == request);
+
+        match place.map(|place| self.changes.0.remove(place)) {
+            Some(Change { begun: None, obstacle, .. }) => obstacle.unwrap_or(Failure::NotBegun),
+            Some(_) | None => Failure::Timeout,
         }
     }
 

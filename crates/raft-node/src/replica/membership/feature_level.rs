@@ -141,6 +141,18 @@ impl Membership {
         members.filter(may_accept).map(|(id, _)| id).collect()
     }
 
+    /// Whether the announcement of this process, or of a later one on its disk, is known.
+    pub(super) fn has_announced(&self, process: PeerIdentity) -> bool {
+        let known = self.levels.announced.get(&(process.id, process.disk));
+        known.is_some_and(|(latest, _)| *latest >= process.incarnation)
+    }
+
+    /// The disk that `process` has as a member under this server's node ID.
+    pub(super) fn disk_expected_by(&self, process: PeerIdentity) -> Option<DiskId> {
+        let announced = self.levels.announced_by(process.id, process.disk)?;
+        announced.to_disk.map(DiskId)
+    }
+
     /// Notes what the process `from` announced in the handshake of a link, in either direction.
     pub(in crate::replica) fn note_announced(
         &mut self,

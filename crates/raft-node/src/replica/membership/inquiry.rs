@@ -4,16 +4,16 @@
 //! address is checked first, with the handshake of a joining node: the right server of this cluster must respond, and
 //! its disk shows whether it is the member or another disk with its node ID.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use raft_core::{ClusterId, DiskId, Instant, NodeId};
-use raft_net::Welcome;
+use raft_core::{ClusterId, DiskId, Incarnation, Instant, NodeId, PeerIdentity};
+use raft_net::{Announcement, Welcome};
 
 use super::Membership;
 use crate::replica::shared::Shared;
 
-/// How long a result is valid. After this time the address is asked again.
+/// How long the results about a server are valid, once the last has come. Then its addresses are asked again.
 const VALID_FOR: Duration = Duration::from_secs(1);
 /// How long to wait for a result: longer than the driver takes.
 const RESULT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -58,16 +58,30 @@ impl Inquiries {
     /// Returns which server responds at `address`, where `id` is expected; `None` if that is not known yet. To be
     /// called again for the result.
     pub(super) fn server_at(&mut self, now: Instant, id: NodeId, address: &str) -> Option<Found> {
-        self.recent.retain(|_, (at, found)| now.since(*at) < if found.is_some() { VALID_FOR } else { RESULT_TIMEOUT });
+        self.expire(now);
+
         let inquiry = Inquiry { id, address: address.to_owned() };
         if let Some((_, found)) = self.recent.get(&inquiry) {
             return *found;
         }
+
         if self.recent.len() < MAX_ADDRESSES {
             self.recent.insert(inquiry.clone(), (now, None));
             self.pending.push(inquiry);
         }
         None
+    }
+
+    /// The results about one server expire together, because they are compared. Slow inquiries could otherwise take
+    /// turns forever, each ending after the other's result has expired.
+    fn expire(&mut self, now: Instant) {
+        self.recent.retain(|_, (at, found)| found.is_some() || now.since(*at) < RESULT_TIMEOUT);
+
+        let is_current = |(at, found): &(Instant, Option<Found>)| found.is_none() || now.since(*at) < VALID_FOR;
+        let current = self.recent.iter().filter(|(_, state)| is_current(state));
+        let servers: BTreeSet<NodeId> = current.map(|(inquiry, _)| inquiry.id).collect();
+
+        self.recent.retain(|inquiry, _| servers.contains(&inquiry.id));
     }
 
     /// Drops the results about server `id`.
@@ -76,7 +90,7 @@ impl Inquiries {
     }
 
     /// Notes the result of an inquiry by a server of `cluster`.
-    fn note(&mut self, now: Instant, inquiry: Inquiry, cluster: Option<ClusterId>, answer: Option<&Welcome>) {
+    fn note(&mut self, now: Instant, inquiry: Inquiry, cluster: Option<ClusterId>, answer: Option<&Welcome>) -> Found {
         let found = answer.map_or(Found::NoServer, |welcome| match NodeId::new(welcome.id) {
             _ if welcome.cluster.is_none() => Found::NotJoined,
             _ if welcome.cluster.map(ClusterId) != cluster => Found::OtherCluster,
@@ -85,6 +99,7 @@ impl Inquiries {
             None => Found::OtherCluster,
         });
         self.recent.insert(inquiry, (now, Some(found)));
+        found
     }
 }
 
@@ -102,10 +117,48 @@ impl Membership {
         shared: &mut Shared,
         inquiry: Inquiry,
         answer: Option<&Welcome>,
+        announced: Option<Announcement>,
     ) {
+        let id = inquiry.id;
         let cluster = shared.formed.as_ref().map(|formed| formed.cluster);
-        self.inquiries.note(shared.now, inquiry, cluster, answer);
+        let found = self.inquiries.note(shared.now, inquiry, cluster, answer);
+
+        // A new disk may have no link to this leader, which must know its feature level to accept it.
+        if let Found::Disk(disk) = found
+            && let Some((welcome, announced)) = answer.zip(announced)
+        {
+            let from = PeerIdentity { id, disk, incarnation: Incarnation(welcome.incarnation) };
+            if !self.has_announced(from) {
+                self.note_announced(shared, from, announced);
+            }
+        }
+
         self.try_changes(shared);
+        self.resume_report(shared, id);
         self.correct_addresses(shared);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn results_about_one_server_expire_together() {
+        let id = NodeId::new(1).unwrap();
+        let after = |periods| Instant(0).after(VALID_FOR * periods);
+        let inquiry = |address: &str| Inquiry { id, address: address.to_owned() };
+        let ask =
+            |inquiries: &mut Inquiries, now| ["fast:1", "slow:1"].map(|address| inquiries.server_at(now, id, address));
+
+        let mut inquiries = Inquiries::default();
+        assert_eq!(ask(&mut inquiries, after(0)), [None, None]);
+
+        inquiries.note(after(0), inquiry("fast:1"), None, None);
+        assert_eq!(ask(&mut inquiries, after(2)), [Some(Found::NoServer), None]);
+
+        inquiries.note(after(3), inquiry("slow:1"), None, None);
+        assert_eq!(ask(&mut inquiries, after(3)), [Some(Found::NoServer); 2]);
+        assert_eq!(ask(&mut inquiries, after(4)), [None, None]);
     }
 }

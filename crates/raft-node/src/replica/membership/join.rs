@@ -11,9 +11,10 @@
 
 use std::time::Duration;
 
-use raft_core::{Configuration, Member, MemberChange, NodeId, PeerIdentity, Raft, RoleName};
+use raft_core::{Configuration, DiskId, Member, MemberChange, NodeId, PeerIdentity, Raft};
 
 use super::Membership;
+use super::inquiry::Found;
 use crate::messages::peer::PeerMessage;
 use crate::observe::event::NodeEvent;
 use crate::replica::shared::{Formed, Shared};
@@ -146,7 +147,7 @@ impl Membership {
     }
 
     /// Handles the list of members, as a member sends it.
-    pub(in crate::replica) fn handle_members(&mut self, shared: &Shared, members: Vec<(NodeId, String)>) {
+    pub(in crate::replica) fn handle_members(&mut self, shared: &mut Shared, members: Vec<(NodeId, String)>) {
         if self.is_joining(shared) {
             let own = members.iter().find(|(id, _)| *id == shared.id());
             self.joining.id_status = own.map_or(IdStatus::Free, |(_, address)| IdStatus::Taken(Some(address.clone())));
@@ -155,6 +156,10 @@ impl Membership {
         if shared.seeks_members() {
             for (id, address) in members {
                 self.peers.note_member_address(id, address);
+            }
+        } else if shared.is_leader() {
+            for (id, address) in members {
+                self.check_reported(shared, id, address);
             }
         } else if shared.leader().is_none() && !self.is_joining(shared) && !self.is_removed(shared) {
             self.note_hints(members);
@@ -173,15 +178,23 @@ impl Membership {
 
     /// Sends the members' addresses to a disk that is not a member. The leader also accepts or rejects it.
     pub(super) fn answer_join(&mut self, shared: &mut Shared, from: PeerIdentity, address: String) {
-        let Some(raft) = shared.raft() else { return };
-        let members = raft.configuration().members().map(|(id, member)| (id, member.address.clone())).collect();
-        let (leads, known) = (raft.role() == RoleName::Leader, raft.configuration().member(from.id).cloned());
+        let Some(configuration) = shared.configuration() else { return };
+        let known = configuration.member(from.id).cloned();
+        let members = configuration.members().map(|(id, member)| (id, member.address.clone())).collect();
         shared.send(from.id, PeerMessage::Members { members });
-        if !leads {
+
+        if !shared.is_leader() {
+            // That answer has gone to the member's address, so a disk that is elsewhere does not learn where the leader is.
+            if let Some(leader) = shared.leader()
+                && known.is_some_and(|member| member.address != address)
+            {
+                shared.send(leader, PeerMessage::Members { members: vec![(from.id, address)] });
+            }
             return;
         }
+
         let rejection = if let Some(member) = known {
-            self.replace(shared, from, &member, address)
+            self.replace(shared, from.id, member.disk, Member { disk: from.disk, address })
         } else {
             self.try_changes(shared);
             let configuration = shared.configuration();
@@ -189,28 +202,55 @@ impl Membership {
             (!is_member)
                 .then(|| format!("{} is not a member of this cluster yet; add it with `MemberRequest::Add`", from.id))
         };
+
         if let Some(reason) = rejection {
             shared.send(from.id, PeerMessage::NotAdmitted { reason });
         }
     }
 
-    /// Replaces `member` by a disk, which begins as a learner, if the member has been silent for long. Returns the
+    /// Handles, as leader, a follower's report of where server `id` is. A new disk there requests to join.
+    fn check_reported(&mut self, shared: &mut Shared, id: NodeId, address: String) {
+        let member = shared.configuration().and_then(|configuration| configuration.member(id));
+        let Some(old) = member.map(|member| member.disk) else { return };
+
+        let asks_directly = self.peers.introduced(id).is_some_and(|peer| peer.disk != old);
+        if id == shared.id() || asks_directly || self.inquiries.are_skipped {
+            return;
+        }
+
+        match self.inquiries.server_at(shared.now, id, &address) {
+            None => _ = self.reported.insert(id, address),
+            // A rejection could not reach that disk. The follower repeats its report.
+            Some(Found::Disk(disk)) if disk != old => _ = self.replace(shared, id, old, Member { disk, address }),
+            Some(_) => {}
+        }
+    }
+
+    /// Continues with a report about server `id` that has waited for an inquiry.
+    pub(super) fn resume_report(&mut self, shared: &mut Shared, id: NodeId) {
+        if let Some(address) = self.reported.remove(&id)
+            && shared.is_leader()
+        {
+            self.check_reported(shared, id, address);
+        }
+    }
+
+    /// Replaces the disk `old` of a member that has been silent for long. The new one begins as a learner. Returns the
     /// reason if not.
-    fn replace(&mut self, shared: &mut Shared, from: PeerIdentity, member: &Member, address: String) -> Option<String> {
-        let silence = shared.raft().and_then(|raft| raft.silence_of(from.id, shared.now)).unwrap_or_default();
+    fn replace(&mut self, shared: &mut Shared, id: NodeId, old: DiskId, member: Member) -> Option<String> {
+        let silence = shared.raft().and_then(|raft| raft.silence_of(id, shared.now)).unwrap_or_default();
         let seems_lost = (shared.config.protocol.election_timeout_max..REPLACE_AFTER).contains(&silence);
         self.replacing_until = if seems_lost { shared.now.after(NEXT_REQUEST_WITHIN) } else { shared.now };
         if silence < REPLACE_AFTER {
-            let id = from.id.as_u64();
+            let id = id.as_u64();
             return Some(format!(
-                "node {id} is a member with disk {}. This disk replaces it once the member has been silent for {} s, or at \
+                "node {id} is a member with disk {old}. This disk replaces it once the member has been silent for {} s, or at \
                  once with `MemberRequest::Add`",
-                member.disk,
                 REPLACE_AFTER.as_secs(),
             ));
         }
-        let member = Member { disk: from.disk, address };
-        let refused = self.change(shared, vec![MemberChange::Replace { id: from.id, member }]).err();
+
+        let refused = self.change(shared, vec![MemberChange::Replace { id, member }]).err();
         refused.map(|refusal| refusal.to_string())
     }
 }

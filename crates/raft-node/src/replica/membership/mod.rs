@@ -11,7 +11,9 @@ mod inquiry;
 mod join;
 mod peers;
 
-use raft_core::Instant;
+use std::collections::BTreeMap;
+
+use raft_core::{Instant, NodeId};
 
 use self::addresses::Addresses;
 use self::change::MemberChanges;
@@ -35,6 +37,8 @@ pub(crate) struct Membership {
     levels: Levels,
     /// Until when this leader expects to replace a silent disk.
     replacing_until: Instant,
+    /// Where followers have reported new disks to this leader, while it checks those addresses.
+    reported: BTreeMap<NodeId, String>,
 }
 
 impl Membership {
@@ -47,6 +51,7 @@ impl Membership {
             changes: MemberChanges::default(),
             levels: Levels::default(),
             replacing_until: now,
+            reported: BTreeMap::new(),
         }
     }
 

@@ -189,13 +189,25 @@ impl Membership {
     }
 
     pub(in crate::replica) fn introduce_to(&self, shared: &mut Shared, peer: NodeId) {
-        let Some(configuration) = shared.configuration() else { return };
+        // A founder may have moved before it learned that the cluster has formed. Others wait until they have a cluster.
+        if shared.configuration().is_none() && !self.is_member_for(shared, peer) {
+            return;
+        }
+
         let is_newcomer = self.is_joining(shared);
-        let address = match configuration.member(shared.id()) {
+        let member = shared.configuration().and_then(|configuration| configuration.member(shared.id()));
+        let address = match member {
             Some(member) if !is_newcomer => self.addresses.own(shared, member, peer),
             Some(_) | None => shared.config.address.clone(),
         };
+
         shared.send(peer, PeerMessage::Introduction { address, is_newcomer });
+    }
+
+    /// Whether the handshake with `peer` has shown that its configuration names this server's disk.
+    fn is_member_for(&self, shared: &Shared, peer: NodeId) -> bool {
+        let expected = self.peers.reached.get(&peer).and_then(|process| self.disk_expected_by(*process));
+        expected == Some(shared.config.disk)
     }
 
     pub(in crate::replica) fn handle_introduction(

@@ -1,7 +1,7 @@
 //! What servers learn of each other in handshakes, which take no time here.
 
 use raft_core::NodeId;
-use raft_net::{Hello, LinkKind, Welcome};
+use raft_net::{Announcement, Hello, LinkKind, Welcome};
 
 use super::{Program, Rig, address_of};
 use crate::replica::{Inquiry, PeerEvent};
@@ -18,17 +18,24 @@ impl<P: Program> Rig<P> {
         }
 
         let identity = self.running(from).identity;
-        let mut announced = self.running(from).server.handshakes().lock().announcement();
-        announced.link_version = self.server(from).link_version;
+        let announced = self.announcement_of(from);
 
         self.give(to, PeerEvent::Announced { from: identity, announced });
     }
 
+    fn announcement_of(&mut self, id: NodeId) -> Announcement {
+        let mut announced = self.running(id).server.handshakes().lock().announcement();
+        announced.link_version = self.server(id).link_version;
+        announced
+    }
+
     pub(super) fn answer_inquiry(&mut self, id: NodeId, inquiry: Inquiry) {
         let hello = HandshakeView::address_check();
-        let answer = self.server_at(&inquiry.address).and_then(|there| self.welcome_of(there, &hello));
+        let there = self.server_at(&inquiry.address);
+        let answer = there.and_then(|there| self.welcome_of(there, &hello));
+        let announced = there.map(|there| self.announcement_of(there));
 
-        self.give(id, PeerEvent::Inquired { inquiry, answer });
+        self.give(id, PeerEvent::Inquired { inquiry, answer, announced });
     }
 
     /// Asks once at each address of a server's search.
