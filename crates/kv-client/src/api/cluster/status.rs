@@ -207,13 +207,18 @@ impl Client {
         while statuses.found.is_empty() && self.shared.pool.awaits_names(&endpoints) && Instant::now() < deadline {
             statuses = self.request_statuses(endpoints.clone(), limit).await;
         }
+
+        // A node without a leader may be a former member, whose successor has another address.
         let others: Vec<String> = members(&statuses.found)
             .into_iter()
-            .filter(|(id, _)| !statuses.found.contains_key(id))
+            .filter(|(id, _)| statuses.found.get(id).is_none_or(|view| is_left_out(&statuses.found, view)))
             .filter_map(|(_, address)| address)
             .filter(|address| !statuses.addresses.contains(address))
             .collect();
-        statuses.found.extend(self.request_statuses(others, limit).await.found);
+        for view in self.request_statuses(others, limit).await.found.into_values() {
+            statuses.add(view);
+        }
+
         if statuses.found.is_empty() {
             let errors = statuses.errors.join("; ");
             return Err(Error::new(ErrorKind::Unavailable, format!("no node is reachable: {errors}")));
@@ -317,10 +322,16 @@ impl Client {
                     let Details { members, feature_level, statistics, memory, annex: redis, replication, .. } =
                         details.unwrap_or_default();
                     let peers = members.into_iter().map(|member| (member.id, member.peers)).collect();
-                    statuses.found.insert(
-                        status.id,
-                        NodeView { address, status, peers, feature_level, statistics, memory, redis, replication },
-                    );
+                    statuses.add(NodeView {
+                        address,
+                        status,
+                        peers,
+                        feature_level,
+                        statistics,
+                        memory,
+                        redis,
+                        replication,
+                    });
                 }
                 Ok((
                     address,
@@ -392,10 +403,33 @@ struct Statuses {
     errors: Vec<String>,
 }
 
+impl Statuses {
+    /// Of two processes with the same ID, the member is the one that has a leader.
+    fn add(&mut self, view: NodeView) {
+        let is_better = |known: &NodeView| {
+            let is_same_cluster = known.status.cluster.is_none() || known.status.cluster == view.status.cluster;
+            is_same_cluster && view.status.leader.is_some()
+        };
+
+        if self.found.get(&view.status.id).is_none_or(is_better) {
+            self.found.insert(view.status.id, view);
+        }
+    }
+}
+
+/// Whether a node has no leader, although others have one.
+fn is_left_out(found: &NodeViews, view: &NodeView) -> bool {
+    view.status.leader.is_none() && found.values().any(|other| other.status.leader.is_some())
+}
+
 /// All members that any of the nodes names, with an address where any knows one.
 fn members(found: &NodeViews) -> BTreeMap<u64, Option<String>> {
     let mut members = BTreeMap::new();
-    for view in found.values() {
+
+    // A node without a leader may have outdated addresses.
+    let mut views: Vec<&NodeView> = found.values().collect();
+    views.sort_by_key(|view| view.status.leader.is_none());
+    for view in views {
         for member in &view.status.members {
             let known: &mut Option<String> = members.entry(member.id).or_default();
             if known.is_none() {
