@@ -36,8 +36,8 @@ pub(crate) fn request_error(failure: Failure) -> RequestError {
     let message = if let Failure::NotMet { id } = failure {
         let id = id.as_u64();
         format!(
-            "no join request from node {id}, and no other response; start it with `--id {id} --join` and an address of this \
-             cluster, then add it again"
+            "no join request from node {id}, and no other response; check its address, or start it with \
+             `--id {id} --join` and an address of this cluster, then add it again"
         )
     } else {
         failure.to_string()

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use raftd_tests::patience::eventually;
-use raftd_tests::{Answer, Cluster, Load};
+use raftd_tests::{Answer, Cluster, Load, Node};
 use serde_json::{Value, json};
 
 /// Longer than any change delays a request.
@@ -121,15 +121,38 @@ fn an_empty_disk_at_a_new_address_can_replace_a_member() {
     let member = format!("{replaced}={address}");
     let list = format!("{},{member}", cluster.member(follower));
 
-    let node = cluster.node(replaced);
-    node.kill();
-    std::fs::remove_dir_all(node.data()).unwrap();
-    node.set_flags(&["--listen", &address, "--cluster", &list]);
-    node.start();
+    cluster.node(replaced).kill();
+    let folder = cluster.folder().join("successor");
+    std::fs::create_dir(&folder).unwrap();
+    let mut successor = Node::new(&folder, replaced, &["--listen", &address, "--cluster", &list]);
+    successor.start();
 
     let members = cluster.ctl_of(follower).run(&["member", "add", &member, "--wait"]).done();
     assert_eq!(ids(&members, "voters"), [1, 2, 3]);
     assert_eq!(peer_address(&members, replaced), Some(address.as_str()));
+
+    // The broken machine returns, and is among the endpoints. Its state must not pass for the member's.
+    cluster.ctl().run(&["set", "k", "w"]).done();
+    cluster.node(replaced).start();
+    eventually(|| cluster.ctl().with("--timeout", "2s").run(&["hash"]).code == 0);
+    assert_eq!(peer_address(&cluster.ctl().run(&["member", "list"]).done(), replaced), Some(address.as_str()));
+}
+
+#[test]
+fn a_node_that_has_joined_can_move() {
+    let mut cluster = Cluster::start(3);
+    cluster.add_joining_node(4).start();
+    cluster.ctl().run(&["member", "add", &cluster.member(4)]).done();
+    eventually(|| cluster.ctl_of(4).with("--read", "local").run(&["get", "k"]).code == 1);
+
+    let address = cluster.address(5);
+    let seed = cluster.address(1);
+    let node = cluster.node(4);
+    node.terminate();
+    node.set_flags(&["--listen", &address, "--join", &seed]);
+    node.start();
+
+    eventually(|| peer_address(&cluster.ctl_of(1).run(&["member", "list"]).done(), 4) == Some(&address));
 }
 
 /// The leader's check of such an address takes longer than the command waits.

@@ -200,7 +200,6 @@ impl Node {
             config.cluster = founders.collect();
         } else {
             config.join = founders.map(|(_, address)| address).collect();
-            config.advertise_peer = Some(peer_address_of(index));
         }
         config.election_timeout_min = Duration::from_millis(settings.election_timeout_ms);
         config.election_timeout_max = Duration::from_millis(2 * settings.election_timeout_ms);

@@ -11,6 +11,7 @@
 //! does respond at the other one (`inquiry`), so an outdated list changes nothing.
 
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 
 use raft_core::{MAX_ADDRESS_BYTES, MAX_LEARNERS, MAX_VOTERS, Member, MemberChange, NodeId, RoleName};
 
@@ -59,7 +60,13 @@ impl Addresses {
         }
 
         let configured = &member.address;
-        let listed = shared.config.listed.get(&shared.id()).unwrap_or(configured);
+        let listed = match shared.config.listed.get(&shared.id()) {
+            Some(listed) => listed,
+            // It was added by joining, so its settings have only the address at which it listens.
+            None if shared.config.listed.is_empty() && !is_wildcard(&shared.config.address) => &shared.config.address,
+            None => configured,
+        };
+
         let may_lead = shared.leader().is_none_or(|leader| leader == peer);
         if listed == configured || may_lead {
             return listed.clone();
@@ -68,6 +75,11 @@ impl Addresses {
         let both = format!("{configured},{listed}");
         if both.len() <= MAX_ADDRESS_BYTES { both } else { configured.clone() }
     }
+}
+
+/// Whether `address` stands for all interfaces, so that others cannot dial it.
+fn is_wildcard(address: &str) -> bool {
+    address.parse().is_ok_and(|address: SocketAddr| address.ip().is_unspecified())
 }
 
 impl Membership {

@@ -200,11 +200,15 @@ impl Membership {
             return unchecked.ok_or(Hindrance::NotMet(id));
         }
 
+        // Servers reject the links of another disk while the member is connected, so that disk cannot join.
+        let is_connected = known.is_some_and(|known| Some(known.disk) == introduced);
+
         match self.inquiries.server_at(now, id, address) {
             Some(Found::Another(found)) => Err(Hindrance::Refused(ChangeRefusal::AnotherServer { id, found })),
             Some(Found::OtherCluster) => Err(Hindrance::Refused(ChangeRefusal::AnotherCluster { id })),
             _ if unchecked.is_none() => Err(Hindrance::NotMet(id)),
             Some(Found::Disk(disk)) => Ok(disk),
+            Some(Found::NotJoined) if is_connected => Err(Hindrance::Refused(ChangeRefusal::StillAlive { id })),
             Some(Found::NotJoined) => Err(Hindrance::NotMet(id)),
             Some(Found::NoServer) => Err(Hindrance::Refused(ChangeRefusal::NotReached { id })),
             None => Err(Hindrance::Unchecked(id)),
