@@ -31,6 +31,10 @@ pub(crate) fn lose_disk_of_first_member(world: &mut World) {
     }
 
     let node = world.random.pick(&voters);
+    if !is_at_configured_address(world, node) {
+        return;
+    }
+
     let machine = world.node_mut(node);
     machine.config.cluster = BTreeMap::from([(machine.id, machine.peer_address.clone())]);
     machine.config.join.clear();
@@ -46,6 +50,15 @@ pub(crate) fn lose_disk_of_first_member(world: &mut World) {
     converge(world);
     serve(world);
     world.coverage.count(Count::ClaimInTime);
+}
+
+/// A leader that has moved may keep its old address in the configuration. Its peers then dial in vain.
+fn is_at_configured_address(world: &World, node: usize) -> bool {
+    let machine = world.node(node);
+    let configuration = world.checkers.membership.last_committed();
+    let member = configuration.and_then(|configuration| configuration.member(machine.id));
+
+    member.is_some_and(|member| member.address == machine.peer_address)
 }
 
 /// The server starts behind a partition, and forms its cluster. That must stop serving when the partition ends.
