@@ -11,7 +11,7 @@ use bytes::Bytes;
 
 use crate::config::Config;
 use crate::message::ReadRound;
-use crate::types::{Instant, LogPosition};
+use crate::types::{Instant, LogPosition, NodeId, Term};
 
 /// How many chunks may be in flight to a follower. With chunks of 1 MiB that fills 1 Gbit/s over 130 ms, and is more
 /// than a TCP connection carries per round trip by default.
@@ -100,9 +100,12 @@ impl OutgoingSnapshot {
     }
 }
 
-/// A snapshot in transfer to this server. It belongs to the term: another leader starts from the beginning.
+/// A snapshot in transfer to this server. Each server has its own files, so only the sender can continue it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct IncomingSnapshot {
+    pub(crate) sender: NodeId,
+    /// The term of its latest chunk.
+    pub(crate) term: Term,
     /// The last included entry.
     pub(crate) last: LogPosition,
     /// The bytes before this offset are stored.
@@ -122,8 +125,8 @@ pub(crate) struct WaitingChunk {
 }
 
 impl IncomingSnapshot {
-    pub(crate) const fn new(last: LogPosition) -> Self {
-        Self { last, stored: 0, storing_to: None, waiting: BTreeMap::new() }
+    pub(crate) const fn new(sender: NodeId, term: Term, last: LogPosition) -> Self {
+        Self { sender, term, last, stored: 0, storing_to: None, waiting: BTreeMap::new() }
     }
 
     /// Keeps a chunk until its turn, within the window.

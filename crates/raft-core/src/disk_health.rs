@@ -58,7 +58,7 @@ pub(crate) fn relinquish_if_stalled(shared: &mut Shared, leader: &mut Leader) ->
         return Next::Follower { leader: None, reason };
     }
     if leader.transfer.is_none()
-        && let Some(to) = transfer::most_up_to_date(shared, leader)
+        && let Some(to) = transfer::best_target(shared, leader)
     {
         transfer::begin(shared, leader, to, TransferReason::DiskStalled);
         shared.emit(Effect::HandsOver { to, reason });

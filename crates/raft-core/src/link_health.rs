@@ -31,7 +31,7 @@ pub(crate) fn blocked(shared: &Shared, leader: &Leader) -> Vec<NodeId> {
     leader.progress.iter().filter(|(_, progress)| is_blocked(shared, progress)).map(|(&peer, _)| peer).collect()
 }
 
-/// With each heartbeat: steps down if a majority is blocked. The most up-to-date of them starts an election at once, or
+/// With each heartbeat: steps down if a majority is blocked. The best of them starts an election at once, or
 /// this server might win the next one with its longer log.
 pub(crate) fn step_down_if_blocked(shared: &mut Shared, leader: &mut Leader) -> Next {
     let is_majority_blocked = leader.reached_by_quorum(shared, false, |progress| is_blocked(shared, progress));
@@ -40,7 +40,7 @@ pub(crate) fn step_down_if_blocked(shared: &mut Shared, leader: &mut Leader) -> 
     }
     let silence = leader.reached_by_quorum(shared, Default::default(), |progress| progress.losses.span());
     let reason = Reason::QuorumLost { silence: silence.unwrap_or_default() };
-    if let Some(to) = transfer::most_up_to_date_of(shared, leader, |progress| is_blocked(shared, progress)) {
+    if let Some(to) = transfer::best_target_of(shared, leader, |progress| is_blocked(shared, progress)) {
         let released = lease::release(shared, leader);
         shared.send(to, Body::TimeoutNow { why: TransferReason::Planned, released });
         shared.emit(Effect::HandsOver { to, reason });

@@ -167,7 +167,7 @@ pub(crate) fn step_down_if_removed(shared: &mut Shared, leader: &mut Leader) -> 
         return Next::Stay;
     }
     reads::send_heartbeats(shared, leader);
-    if let Some(target) = transfer::most_up_to_date(shared, leader) {
+    if let Some(target) = transfer::best_target(shared, leader) {
         let released = lease::release(shared, leader);
         shared.send(target, Body::TimeoutNow { why: TransferReason::Planned, released });
     }

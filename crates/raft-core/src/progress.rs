@@ -16,6 +16,19 @@ use crate::message::ReadRound;
 use crate::shared::Shared;
 use crate::types::{Instant, LogIndex};
 
+/// What speaks against a follower as the next leader, in ascending order. Only the driver knows that.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Handicap {
+    /// Nothing.
+    None,
+    /// Its state machine is so far behind its log.
+    Behind(Duration),
+    /// It could accept no writes.
+    DiskFull,
+    /// It could answer nothing.
+    NoState,
+}
+
 /// The leader's view of one follower.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Progress {
@@ -36,6 +49,8 @@ pub(crate) struct Progress {
     pub(crate) uninformed_since: Option<Instant>,
     /// The losses of entries since it last acknowledged anything new (`link_health`).
     pub(crate) losses: Losses,
+    /// As the driver has last reported it (`transfer`).
+    pub(crate) handicap: Handicap,
 }
 
 /// When entries to a follower were lost for the first time and for the last, if they were.
@@ -140,6 +155,7 @@ impl Progress {
             is_behind: false,
             uninformed_since: None,
             losses: Losses(None),
+            handicap: Handicap::None,
         }
     }
 

@@ -17,6 +17,7 @@ use crate::invariants::Observation;
 use crate::links::PeerIdentity;
 use crate::membership::member_change::{ChangeRefusal, MemberChange};
 use crate::message::ReadId;
+use crate::progress::Handicap;
 use crate::reason::{ProposalRefusal, ReadFailure, Reason, RoleName, TransferFailure};
 use crate::role::{Candidate, Next, PreCandidate, Role};
 use crate::shared::Shared;
@@ -148,6 +149,16 @@ impl Raft {
     /// this before [`Input::Reachable`].
     pub fn note_link(&mut self, process: PeerIdentity) {
         self.shared.links.note(process);
+    }
+
+    /// Tells a leader what speaks against each follower as a transfer target.
+    #[doc(hidden)]
+    pub fn note_handicaps(&mut self, handicap_of: impl Fn(NodeId) -> Handicap) {
+        let Role::Leader(leader) = &mut self.role else { return };
+
+        for (&id, progress) in &mut leader.progress {
+            progress.handicap = handicap_of(id);
+        }
     }
 
     /// Restores [`Raft::voted_disk`] for the vote in [`Restored::hard_state`]. Without it, a server that has voted

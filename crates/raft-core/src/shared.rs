@@ -48,8 +48,7 @@ pub(crate) struct Shared {
     /// 3.1, "index of last new entry"). It belongs to the term, not to the role: a follower that became a candidate and
     /// returned is not sent acknowledged entries again.
     leader_match_index: LogIndex,
-    /// The leader's snapshot in transfer to this server. It belongs to the term as well: after a silence the transfer
-    /// resumes.
+    /// The leader's snapshot in transfer to this server. It resumes after a silence, and in a later term of its sender.
     pub(crate) incoming: Option<IncomingSnapshot>,
     pub(crate) durability: Durability,
     /// How long there was a leader since the last entry arrived: cluster time has advanced by at least that much (rule
@@ -196,7 +195,6 @@ impl Shared {
         self.voted_for = None;
         self.voted_disk = None;
         self.leader_match_index = LogIndex(0);
-        self.incoming = None;
         self.durability.drop_held_messages();
         self.durability.write_hard_state(self.hard_state());
     }

@@ -5,8 +5,9 @@
 //! stores the chunks that this module names.
 //!
 //! A snapshot is sent in chunks (Figure 5.3), within a window (`chunks`). The follower stores them in order, and replies
-//! to each with the offset of the next byte it needs. So a transfer resumes after a broken connection, and late,
-//! duplicate or reordered chunks change nothing. A pause after each chunk limits the rate over all followers.
+//! to each with the offset of the next byte it needs. So a transfer resumes after a broken connection or the
+//! re-election of its sender, and late, duplicate or reordered chunks change nothing.
+//! A pause after each chunk limits the rate over all followers.
 //!
 //! The last included entry is committed. So a log without it can be replaced as a whole, and a log with it needs no
 //! snapshot (§5.1), unless the server has lost the state and its log no longer holds all entries. Then it requests a
@@ -255,12 +256,16 @@ pub(crate) fn handle_install_snapshot(shared: &mut Shared, from: NodeId, chunk: 
         acknowledge(shared, from, last);
         return;
     }
+
+    let term = shared.current_term();
     let incoming = match &mut shared.incoming {
         // A late chunk: within a term a leader only moves on to later snapshots.
-        Some(incoming) if incoming.last.index > last.index => return,
-        Some(incoming) if incoming.last == last => incoming,
-        older => older.insert(IncomingSnapshot::new(last)),
+        Some(incoming) if incoming.term == term && incoming.last.index > last.index => return,
+        Some(incoming) if incoming.sender == from && incoming.last == last => incoming,
+        older => older.insert(IncomingSnapshot::new(from, term, last)),
     };
+    incoming.term = term;
+
     let is_new = incoming.add(offset, WaitingChunk { data, done });
     // A chunk that is being stored, or waits for the term, has its own reply soon.
     let is_idle = incoming.storing_to.is_none() && shared.durability.is_hard_state_durable();
@@ -308,7 +313,7 @@ pub(crate) fn handle_chunk_stored(shared: &mut Shared, role: &Role, last: LogPos
     }
     incoming.stored = offset;
     incoming.storing_to = None;
-    if let Some(leader) = role.followed() {
+    if let Some(leader) = role.followed().filter(|leader| *leader == incoming.sender) {
         shared.send(leader, Body::InstallSnapshotReply { last, offset });
     }
     store_next_chunk(shared);
@@ -316,8 +321,8 @@ pub(crate) fn handle_chunk_stored(shared: &mut Shared, role: &Role, last: LogPos
 
 /// The received snapshot is corrupt or could not be stored: requests it again from its first byte.
 pub(crate) fn handle_rejected(shared: &mut Shared, role: &Role, last: LogPosition) {
-    if shared.incoming.take_if(|incoming| incoming.last == last).is_some()
-        && let Some(leader) = role.followed()
+    if let Some(incoming) = shared.incoming.take_if(|incoming| incoming.last == last)
+        && let Some(leader) = role.followed().filter(|leader| *leader == incoming.sender)
     {
         shared.send(leader, Body::InstallSnapshotReply { last, offset: 0 });
     }

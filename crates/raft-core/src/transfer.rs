@@ -6,17 +6,19 @@
 //!
 //! Safety does not depend on any of this: the target is a candidate like any other.
 
+use core::cmp::Reverse;
+
 use crate::effect::Effect;
 use crate::lease;
 use crate::membership::configuration::Half;
 use crate::message::{Body, TransferReason};
-use crate::progress::Progress;
+use crate::progress::{Handicap, Progress};
 use crate::reason::TransferFailure;
 use crate::role::{Leader, Transfer};
 use crate::shared::Shared;
 use crate::types::NodeId;
 
-/// Starts a transfer to `to`, or to the most up-to-date follower.
+/// Starts a transfer to `to`, or to the best target.
 pub(crate) fn handle_transfer(shared: &mut Shared, leader: &mut Leader, to: Option<NodeId>) {
     match choose(shared, leader, to) {
         Ok(to) => {
@@ -41,7 +43,7 @@ fn choose(shared: &Shared, leader: &Leader, to: Option<NodeId>) -> Result<NodeId
         let is_follower = leader.progress.contains_key(&to) && is_eligible_target(shared, to);
         return if is_follower { Ok(to) } else { Err(TransferFailure::NotAFollower) };
     }
-    most_up_to_date(shared, leader).ok_or(TransferFailure::NobodyHeard)
+    best_target(shared, leader).ok_or(TransferFailure::NobodyHeard)
 }
 
 /// Whether `id` votes in C_new: a server that is about to leave would have to transfer leadership again.
@@ -49,19 +51,22 @@ fn is_eligible_target(shared: &Shared, id: NodeId) -> bool {
     shared.membership.current().member_role(id).is_some_and(|role| role.votes_in(Half::New))
 }
 
-/// The most up-to-date voter that was active within the minimum election timeout.
-pub(crate) fn most_up_to_date(shared: &Shared, leader: &Leader) -> Option<NodeId> {
-    most_up_to_date_of(shared, leader, |progress| progress.is_recently_active(shared))
+/// The best target that was active within the minimum election timeout.
+pub(crate) fn best_target(shared: &Shared, leader: &Leader) -> Option<NodeId> {
+    best_target_of(shared, leader, |progress| progress.is_recently_active(shared))
 }
 
-/// The most up-to-date voter of those that are `wanted`.
-pub(crate) fn most_up_to_date_of(
-    shared: &Shared,
-    leader: &Leader,
-    wanted: impl Fn(&Progress) -> bool,
-) -> Option<NodeId> {
+/// The voter that could serve soonest, of those that are `wanted`. Every handover without a named target is decided here.
+pub(crate) fn best_target_of(shared: &Shared, leader: &Leader, wanted: impl Fn(&Progress) -> bool) -> Option<NodeId> {
     let able = leader.progress.iter().filter(|(id, progress)| wanted(progress) && is_eligible_target(shared, **id));
-    able.max_by_key(|(_, progress)| progress.matched).map(|(&peer, _)| peer)
+
+    let best = able.max_by_key(|(_, progress)| {
+        let can_serve = progress.handicap < Handicap::DiskFull;
+        // A target whose log is far behind would not be elected in time, whatever its state.
+        let keeps_up = progress.matched >= leader.catch_up.target.min(shared.commit_index());
+        (can_serve, keeps_up, Reverse(progress.handicap), progress.matched)
+    });
+    best.map(|(&peer, _)| peer)
 }
 
 /// Whether an active voter has everything that is committed, and so could become leader at once.

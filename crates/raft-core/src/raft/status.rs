@@ -8,6 +8,7 @@ use super::Raft;
 use crate::entry::Snapshot;
 use crate::log::Log;
 use crate::membership::configuration::Configuration;
+use crate::progress::Handicap;
 use crate::reason::RoleName;
 use crate::role::Role;
 use crate::types::{ClusterTime, DiskId, HardState, Instant, LogIndex, LogPosition, NodeId, Term};
@@ -184,6 +185,22 @@ impl Raft {
             Role::Leader(leader) => transfer::has_eligible_target(&self.shared, leader),
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => false,
         }
+    }
+
+    /// For a leader: the target that a transfer would have now.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn successor(&self) -> Option<NodeId> {
+        let Role::Leader(leader) = &self.role else { return None };
+        transfer::best_target(&self.shared, leader)
+    }
+
+    /// For a leader: what [`Raft::note_handicaps`] has said of a follower.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn handicap_of(&self, follower: NodeId) -> Option<Handicap> {
+        let Role::Leader(leader) = &self.role else { return None };
+        leader.progress.get(&follower).map(|progress| progress.handicap)
     }
 
     /// For a leader that transfers leadership: the target. Proposals are rejected meanwhile.
