@@ -37,6 +37,7 @@ pub(crate) fn reply_status(
         details.notes = Some(Box::new(notes(memory, context.node)));
         details.annex = Some(Box::new(redis_data::status(context.node.machine().redis())));
         details.replication = slow_replication(context.node).map(Box::new);
+        details.trouble = context.node.trouble().map(|trouble| trouble.to_string());
         details.to_payload()
     });
     context.reply_with(id, Ok(ResponseBody::NodeStatus(node_status(context.node))), details.unwrap_or_default());

@@ -6,6 +6,7 @@ pub(crate) const FOR_OPERATORS: &[(&str, &str)] = &[
     ("`NodeConfig::peer_listen`", "--peer-listen"),
     ("`FeatureLevels::held_at`", "--max-feature-level"),
     ("`MemberRequest::Add`", "`raftctl member add ID=HOST:PORT`"),
+    ("`recover`", "`raftd recover`"),
     ("check that `apply` is deterministic, then test", "test"),
     ("check that `apply` is deterministic", "find the wrong state with `raftd replay --diff`"),
 ];

@@ -55,6 +55,7 @@
 //! | add or remove a node | [`NodeConfig::join`], [`Handle::change_membership`] |
 //! | upgrade one node at a time | [`FeatureLevels`] |
 //! | survive the loss of most nodes | [`Handle::backup`], [`restore`], [`recover`] |
+//! | answer a health check | [`Metrics::trouble`](metrics::Metrics::trouble) |
 //! | see what a node does | [`Handle::status`], [`Handle::events`], [`Handle::metrics`], and a `tracing` subscriber |
 //! | serve clients on the node's own port | [`Service`] |
 //!
@@ -110,6 +111,7 @@ pub mod cluster {
     pub use crate::messages::answer::{Leadership, Members};
     pub use crate::observe::counters::Counters;
     pub use crate::observe::event::{CatchUp, NodeEvent};
+    pub use crate::observe::trouble::Trouble;
     pub use crate::replica::{LeaderChange, LevelBlocked, LevelBlockedReason, MemberRequest, MemberStatus, Status};
     pub use raft_core::{ChangeRefusal, Effect, MemberRole, NodeId, RoleName, Term};
 }

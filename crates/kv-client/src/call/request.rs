@@ -98,7 +98,7 @@ impl CallRequest {
     }
 
     /// Whether the nodes need many round trips for it, and a retry would only find it in progress.
-    pub(crate) const fn is_lengthy(&self) -> bool {
+    pub const fn is_lengthy(&self) -> bool {
         matches!(self, Self::TransferLeadership { .. } | Self::ChangeMembers { .. })
     }
 

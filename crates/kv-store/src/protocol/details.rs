@@ -68,6 +68,10 @@ pub struct Details {
     #[doc(hidden)]
     #[serde(skip)]
     pub replication: Option<Box<SlowReplication>>,
+    /// For `raftctl`: why the node cannot serve its clients. Only with its status, and not from releases up to 0.1.4.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub trouble: Option<String>,
 }
 
 /// Replication that is slow or stuck, as one node sees it.
@@ -197,10 +201,11 @@ impl Details {
     #[must_use]
     pub fn to_payload(&self) -> Bytes {
         // Only the last fields can be omitted.
-        let hidden = match (&self.notes, &self.annex, &self.replication) {
-            (None, None, None) => return encoded(self),
-            (notes, None, None) => encoded(notes),
-            (notes, annex, None) => encoded(&(notes, annex)),
+        let hidden = match (&self.notes, &self.annex, &self.replication, &self.trouble) {
+            (None, None, None, None) => return encoded(self),
+            (notes, None, None, None) => encoded(notes),
+            (notes, annex, None, None) => encoded(&(notes, annex)),
+            (notes, annex, replication, None) => encoded(&(notes, annex, replication)),
             all => encoded(&all),
         };
         let public = if self.memory.is_some() { encoded(self) } else { encoded(&(self, &self.memory)) };
@@ -217,8 +222,20 @@ impl Details {
         let (memory, later) = postcard::take_from_bytes(later).unwrap_or_default();
         let (notes, later) = postcard::take_from_bytes(later).unwrap_or_default();
         let (annex, later) = postcard::take_from_bytes(later).unwrap_or_default();
-        let replication = postcard::from_bytes(later).unwrap_or_default();
-        Some(Self { expiries, lease_keys, members, feature_level, statistics, memory, notes, annex, replication })
+        let (replication, later) = postcard::take_from_bytes(later).unwrap_or_default();
+        let trouble = postcard::from_bytes(later).unwrap_or_default();
+        Some(Self {
+            expiries,
+            lease_keys,
+            members,
+            feature_level,
+            statistics,
+            memory,
+            notes,
+            annex,
+            replication,
+            trouble,
+        })
     }
 }
 
@@ -284,7 +301,10 @@ mod tests {
         let replication = Some(Box::new(SlowReplication { commit_stall_ms: Some(6), catching_up: Vec::new() }));
         let with_replication = Details { replication, ..with_annex.clone() };
         assert_eq!(with_replication.to_payload()[..], *[&with_annex.to_payload()[..], &[1, 1, 6, 0]].concat());
+        let with_trouble = Details { trouble: Some("a".into()), ..with_annex.clone() };
+        assert_eq!(with_trouble.to_payload()[..], *[&with_annex.to_payload()[..], &[0, 1, 1, b'a']].concat());
         for details in [
+            with_trouble,
             with_replication,
             details,
             Details { notes: None, ..with_annex.clone() },

@@ -24,8 +24,8 @@ use crate::server::waiter::Waiter;
 
 /// The longest timeout of a request.
 const MAX_TIMEOUT: Duration = Duration::from_secs(31_536_000);
-/// The timeout of one attempt to confirm the leader, and the pause after a failed one.
-pub(crate) const CONFIRMATION: (Duration, Duration) = (Duration::from_secs(1), Duration::from_millis(10));
+/// The pause after a failed attempt to confirm the leader.
+pub(crate) const CONFIRMATION_PAUSE: Duration = Duration::from_millis(10);
 
 /// The pause before a request is repeated whose leader is known, but was not reachable.
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
@@ -227,12 +227,17 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
     /// Waits until a majority confirms a leader, and returns its ID; `None` if the node has stopped. A leader that has
     /// just crashed is therefore not returned. The leader may change at any time.
     pub async fn wait_for_leader(&self) -> Option<NodeId> {
-        let (limit, pause) = CONFIRMATION;
+        let mut limit = Duration::from_secs(1);
         loop {
-            let is_confirmed = self.read(limit, |_| ()).await.is_ok();
+            let confirmed = self.read(limit, |_| ()).await;
+            if confirmed == Err(Failure::Timeout) {
+                // A read waits for the state machine, which may be behind by any time.
+                limit = limit.saturating_mul(2);
+            }
+
             match self.status().await?.leader {
-                Some(leader) if is_confirmed => return Some(leader),
-                Some(_) | None => self.sleep(pause).await,
+                Some(leader) if confirmed.is_ok() => return Some(leader),
+                Some(_) | None => self.sleep(CONFIRMATION_PAUSE).await,
             }
         }
     }

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use raft_core::Term;
 use tokio::sync::watch;
 
-use crate::api::handle::{CONFIRMATION, Handle, deadline_after};
+use crate::api::handle::{CONFIRMATION_PAUSE, Handle, deadline_after};
 use crate::machine::StateMachine;
 use crate::messages::answer::{Failure, Leadership};
 use crate::server::service::Service;
@@ -61,9 +61,9 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
 
     /// Waits for a linearizable read, which a leader serves only after it has applied the first entry of its term (§6.4).
     async fn catch_up(&self) {
-        let (limit, pause) = CONFIRMATION;
-        while self.read(limit, |_| ()).await.is_err() && !self.node.requests.is_closed() {
-            self.sleep(pause).await;
+        // A second read would wait for all that was committed meanwhile, so under load none might end in time.
+        while self.read(Duration::MAX, |_| ()).await.is_err() && !self.node.requests.is_closed() {
+            self.sleep(CONFIRMATION_PAUSE).await;
         }
     }
 }

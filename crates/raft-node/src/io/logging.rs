@@ -109,6 +109,8 @@ const fn is_warning(event: &NodeEvent) -> bool {
         | NodeEvent::HeldTooLate { .. }
         | NodeEvent::Quarantined { .. }
         | NodeEvent::StateLost { .. }
+        | NodeEvent::GivesWay { .. }
+        | NodeEvent::CannotServe(_)
         | NodeEvent::Unsound { .. }
         | NodeEvent::Diverged { .. }
         | NodeEvent::StatesDiffer { .. }
@@ -127,6 +129,7 @@ const fn is_warning(event: &NodeEvent) -> bool {
         | NodeEvent::Moved { .. }
         | NodeEvent::PrefersLeader { .. }
         | NodeEvent::SnapshotTaken { .. }
+        | NodeEvent::ServesAgain
         | NodeEvent::Healed { .. }
         | NodeEvent::CatchingUp(_)
         | NodeEvent::CaughtUp { .. }

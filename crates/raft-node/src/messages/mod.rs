@@ -2,3 +2,4 @@
 
 pub(crate) mod answer;
 pub(crate) mod peer;
+pub(crate) mod state_report;

@@ -18,6 +18,10 @@ pub(crate) const MAX_HEADER_BYTES: usize = 32 << 10;
 
 /// From this version of the links on, a follower keeps the chunks of a snapshot that arrive while it stores an earlier one.
 pub(crate) const STREAMED_CHUNKS_VERSION: u32 = 1;
+/// From this version on, a member reports that its state is missing or behind.
+pub(crate) const STATE_REPORTS_VERSION: u32 = 2;
+/// The version that this release announces.
+pub(crate) const LINK_VERSION: u32 = STATE_REPORTS_VERSION;
 
 /// The maximum size of a reason. Ours are far shorter.
 const MAX_REASON_BYTES: usize = 256;

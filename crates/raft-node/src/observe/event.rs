@@ -5,6 +5,8 @@ use std::time::Duration;
 use raft_core::{ClusterId, Effect, LogIndex, LogPosition, NodeId, Term};
 use raft_storage::Corruption;
 
+use super::trouble::Trouble;
+
 /// An event worth a line in the server's log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -218,6 +220,18 @@ pub enum NodeEvent {
         /// The last entry that the machine has; 0 if it is empty.
         found: LogIndex,
     },
+    /// This leader transfers its leadership, because its state machine is behind and that of a follower is not.
+    #[non_exhaustive]
+    GivesWay {
+        /// That follower.
+        to: NodeId,
+        /// How long a committed entry has waited here.
+        lag: Duration,
+    },
+    /// This server has been unable to serve for some seconds. Repeated once a minute.
+    CannotServe(Trouble),
+    /// That is over.
+    ServesAgain,
 }
 
 /// How far a member has come that is behind its leader.
@@ -246,6 +260,7 @@ impl std::fmt::Display for CatchUp {
 }
 
 impl std::fmt::Display for NodeEvent {
+    #[expect(clippy::too_many_lines, reason = "a table with one text for each event")]
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::WaitsForMembers { missing } => {
@@ -325,6 +340,11 @@ impl std::fmt::Display for NodeEvent {
                 "the state machine has the entries up to {found}, and the log does not continue there: serving no reads until the \
                  leader's snapshot has replaced its state"
             ),
+            Self::GivesWay { to, lag } => {
+                write!(f, "transferring the leadership to {to}: this node's state machine is {} s behind", lag.as_secs())
+            }
+            Self::CannotServe(trouble) => write!(f, "cannot serve clients: {trouble}"),
+            Self::ServesAgain => f.write_str("serving clients again"),
             Self::ForeignDisk { peer } => write!(f, "ignored {peer}: its disk ID is not the one in the configuration"),
         }
     }

@@ -7,6 +7,8 @@ use std::time::Duration;
 
 use raft_core::NodeId;
 
+use super::trouble::Trouble;
+
 /// What the event loop has measured of one node: durations, traffic, lag and the use of limits. Totals and histograms cover the
 /// time since the node started.
 ///
@@ -26,6 +28,8 @@ pub struct Metrics {
     pub disk_wait: Duration,
     /// See [`Replica::commit_stall`](crate::Replica::commit_stall).
     pub commit_stall: Option<Duration>,
+    /// Why the node cannot serve its clients, if it cannot. For a health check.
+    pub trouble: Option<Trouble>,
     /// The entries that are known to be committed, and are not applied here.
     pub lag_entries: u64,
     /// Whether an entry of the current term is applied. Until then the node does not know its lag.

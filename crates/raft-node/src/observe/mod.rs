@@ -4,3 +4,4 @@ pub(crate) mod counters;
 pub(crate) mod event;
 pub mod metrics;
 pub(crate) mod recorder;
+pub(crate) mod trouble;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use raft_core::{Input, Instant, LogIndex, LogPosition, NodeId};
 
-use super::pending::{self, Kind, NEVER, RequestId, Requester};
+use super::pending::{self, Kind, NEVER, PendingRequest, RequestId, Requester};
 use super::requests::Route;
 use super::{MemberRequest, Replica, Request};
 use crate::machine::StateMachine;
@@ -122,7 +122,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
 
         let is_of_client = matches!(requester, Requester::Client(_));
-        match self.pending.admit(kind, requester, deadline) {
+        match self.pending.admit(kind, requester, self.shared.now, deadline) {
             Ok(request) => {
                 if is_of_client {
                     self.shared.record(Observation::Requested {
@@ -144,12 +144,15 @@ impl<M: StateMachine, W> Replica<M, W> {
     pub(super) fn answer_requests(&mut self) {
         let mut answers = std::mem::take(&mut self.shared.answers);
         for (request, answer) in answers.drain(..) {
-            if let Some(requester) = self.pending.take(request) {
-                if let Requester::Client(_) = requester {
-                    self.shared.record(Observation::Answered { id: request.to_short_number(), answer: &answer });
-                }
-                self.reply(requester, answer);
+            let Some(PendingRequest { kind, requester, timeout, .. }) = self.pending.take(request) else { continue };
+
+            if let Requester::Client(_) = requester {
+                self.shared.record(Observation::Answered { id: request.to_short_number(), answer: &answer });
             }
+            if kind == Kind::Command {
+                self.health.note_answer(self.shared.now, timeout, &answer);
+            }
+            self.reply(requester, answer);
         }
         self.shared.answers = answers;
     }

@@ -124,5 +124,10 @@ impl<M: StateMachine, W> Replica<M, W> {
             self.requests.commands.fail_log(&mut self.shared);
         }
         self.requests.handle_leadership_changed(&mut self.shared, before, after);
+
+        if after.leader.is_some() {
+            self.health.handle_leader_known();
+            self.rank_followers();
+        }
     }
 }

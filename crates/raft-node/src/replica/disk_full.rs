@@ -10,7 +10,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use raft_core::{Configuration, Input, Instant, NodeId};
+use raft_core::{Configuration, Handicap, Input, Instant, NodeId, Raft};
 
 use super::shared::Shared;
 use crate::messages::answer::Failure;
@@ -77,14 +77,14 @@ impl DiskFull {
         self.announce_at = shared.now.after(ANNOUNCE_INTERVAL);
         let others = other_voters(shared);
         shared.messages.extend(others.iter().map(|&peer| (peer, PeerMessage::DiskFull)));
-        let leads = shared.is_leader() && !shared.is_transferring();
-        if leads
+
+        let successor = shared.raft().and_then(Raft::successor).filter(|_| !shared.is_transferring());
+        if successor.is_some_and(|to| shared.handicap_of(to) < Handicap::DiskFull)
             && shared.now >= self.transfer_after
             && has_majority(shared, self.count_with_space(shared.now, &others))
         {
             self.transfer_after = shared.now.after(TRANSFER_PAUSE);
-            let to = self.choose_with_space(shared, &others);
-            shared.step(Input::Transfer { to });
+            shared.step(Input::Transfer { to: successor });
         }
     }
 
@@ -98,7 +98,7 @@ impl DiskFull {
         let election_timeout = shared.config.protocol.election_timeout_min;
         let is_able = |id: &NodeId| {
             let silence = shared.raft().and_then(|raft| raft.silence_of(*id, shared.now));
-            silence.is_some_and(|silence| silence < election_timeout) && !self.is_peer_full(shared.now, *id)
+            silence.is_some_and(|silence| silence < election_timeout) && shared.handicap_of(*id) == Handicap::None
         };
         let others: Vec<NodeId> = other_voters(shared).into_iter().filter(is_able).collect();
         if let Some(&next) = others.iter().find(|id| **id > shared.id()).or(others.first()) {
@@ -125,17 +125,6 @@ impl DiskFull {
     /// The number of `peers` whose disks are not known to be full.
     fn count_with_space(&self, now: Instant, peers: &[NodeId]) -> usize {
         peers.iter().filter(|&&peer| !self.is_peer_full(now, peer)).count()
-    }
-
-    /// The most up-to-date follower whose disk is not full; `None` if no follower's disk is, so that the protocol may
-    /// choose.
-    fn choose_with_space(&self, shared: &Shared, others: &[NodeId]) -> Option<NodeId> {
-        if self.count_with_space(shared.now, others) == others.len() {
-            return None;
-        }
-        let matched = shared.raft()?.matched().into_iter();
-        let able = matched.filter(|(peer, _)| others.contains(peer) && !self.is_peer_full(shared.now, *peer));
-        able.max_by_key(|(_, matched)| *matched).map(|(peer, _)| peer)
     }
 }
 

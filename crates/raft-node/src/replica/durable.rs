@@ -90,9 +90,12 @@ impl<M: StateMachine, W> Replica<M, W> {
 
         let is_compacted = last.index < self.shared.applied;
         let is_in_log = raft.log().position(last.index) == Some(last);
-        if is_in_log && !is_compacted {
+        // The entry is committed, so the repair of the log brings it back.
+        let is_being_repaired = raft.hard_state().floor.is_some_and(|floor| last.index <= floor.index);
+        if (is_in_log || is_being_repaired) && !is_compacted {
             return Ok(());
         }
+
         let is_alone = |configuration: &Configuration| configuration.voters().eq([self.id()]);
         if is_alone(raft.configuration()) {
             return Err(StartError::StateLost { found: last.index });
@@ -126,7 +129,9 @@ impl<M: StateMachine, W> Replica<M, W> {
             return;
         }
 
+        // After a repair, the machine has had the last entries before the disk.
         if !durable.is_writing
+            && durable.mark <= raft.durable_index()
             && let Some((snapshot, has_data)) = self.snapshots.delegate(&self.shared, &mut self.machine)
         {
             durable.is_writing = true;

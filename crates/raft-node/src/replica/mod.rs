@@ -8,6 +8,7 @@
 //! Requests and messages are taken one by one. [`Replica::flush`] makes one batch of those that arrived together: one
 //! AppendEntries per follower, one write, one read index.
 
+mod apply_lag;
 mod catch_up;
 mod clients;
 mod cluster_clock;
@@ -16,6 +17,7 @@ mod disk_full;
 mod durable;
 mod evicted;
 mod formation;
+mod health;
 mod hold;
 mod inputs;
 mod leader_changes;
@@ -35,6 +37,7 @@ mod start;
 mod state_check;
 mod state_machine;
 mod status;
+mod succession;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -51,6 +54,7 @@ pub use self::evicted::{LogRead, LogReadDone};
 pub(crate) use self::formation::TERM_JUMP;
 pub use self::formation::{CLAIM_WAIT, Claim, claim_wait};
 use self::formation::{Contest, Forming};
+use self::health::Health;
 pub use self::hold::LeadershipHold;
 pub use self::inputs::{Completion, PeerEvent, Request};
 pub use self::leader_changes::LeaderChange;
@@ -71,10 +75,11 @@ use self::snapshot::Snapshots;
 pub(crate) use self::start::Stored;
 use self::state_check::StateCheck;
 pub use self::status::{MemberStatus, Status};
+use self::succession::Succession;
 use crate::disk::jobs::{DiskCompletion, DiskJob, SnapshotDone, SnapshotJob};
 use crate::machine::{Need, StateMachine};
 use crate::messages::answer::{Answer, Failure};
-use crate::messages::peer::PeerMessage;
+use crate::messages::peer::{PeerMessage, STATE_REPORTS_VERSION};
 use crate::observe::event::NodeEvent;
 use crate::observe::recorder::{Observation, Recorder};
 
@@ -147,6 +152,8 @@ pub struct Replica<M: StateMachine, W> {
     scrubbing: Scrubbing,
     leader_changes: LeaderChanges,
     priorities: Priorities,
+    succession: Succession,
+    health: Health,
     /// Tells the storage which disks this server's votes are for.
     voted_disks: Option<VotedDisks>,
     /// How much more work may be applied in this iteration.
@@ -183,7 +190,8 @@ impl<M: StateMachine, W> Replica<M, W> {
             self.shared.raft().map(Raft::next_wakeup),
             self.forming.as_ref().map(|forming| forming.wakeup()),
             Some(self.membership.next_introduction()),
-            self.shared.formed.is_some().then(|| self.state_check.wakeup(&self.shared)),
+            self.shared.formed.is_some().then(|| self.state_check.wakeup()),
+            self.succession.wakeup(&self.shared),
             self.disk_full.wakeup(),
             self.shared.holds.wakeup(),
             self.snapshots.wakeup(),
@@ -204,6 +212,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             forming.tick(&mut self.shared, draw);
         }
         self.catch_ups.tick(&mut self.shared);
+        self.rank_followers();
         if self.shared.raft().is_some_and(|raft| now >= raft.next_wakeup()) {
             self.shared.step(Input::Tick);
             self.settle();
@@ -212,10 +221,14 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.shared.begin_delayed_transfer();
         self.disk_full.tick(&mut self.shared);
 
+        let sends_reports = |shared: &Shared, id| self.membership.link_version_of(shared, id) >= STATE_REPORTS_VERSION;
+        self.succession.report_if_due(&mut self.shared);
+        self.succession.give_way_if_due(&mut self.shared, sends_reports);
+
         if self.machine.need() == Some(&Need::HigherLevel) {
             self.compare_states_soon();
         }
-        if self.state_check.tick(&mut self.shared) {
+        if self.state_check.tick(&self.shared) {
             self.compare_states();
         }
 
@@ -228,7 +241,7 @@ impl<M: StateMachine, W> Replica<M, W> {
 
         // Another leader would wait for the old disk all over again.
         let may_move = !self.membership.is_about_to_replace_a_disk(now);
-        let is_sound = |id| may_move && !self.state_check.has_missed(id) && !self.disk_full.is_peer_full(now, id);
+        let is_sound = |id| may_move && !self.state_check.has_missed(id);
         self.priorities.tick(&mut self.shared, is_sound, |id, member| self.membership.leader_priority_of(id, member));
 
         self.sweep();
@@ -236,6 +249,15 @@ impl<M: StateMachine, W> Replica<M, W> {
             self.expire_requests();
         }
         self.settle();
+
+        let trouble = self.trouble();
+        self.health.log(&mut self.shared, trouble);
+    }
+
+    /// Keeps the protocol's choice of a successor up to date. A leader ticks with each heartbeat.
+    fn rank_followers(&mut self) {
+        let now = self.shared.now;
+        self.succession.rank_followers(&mut self.shared, |id| self.disk_full.is_peer_full(now, id));
     }
 
     /// Begins an iteration of the event loop, which limits how much is applied until the driver looks for new events
@@ -279,6 +301,9 @@ impl<M: StateMachine, W> Replica<M, W> {
             let reason = format!("the state machine cannot read its state: {error}");
             self.handle_snapshot_done(SnapshotDone::NotTaken { reason });
         }
+
+        let commit = self.shared.raft().map_or(LogIndex(0), Raft::commit_index);
+        self.shared.apply_lag.observe(now, self.shared.applied, commit);
 
         self.membership.log_state(&mut self.shared);
         self.answer_requests();

@@ -13,6 +13,7 @@ use super::{PeerEvent, PeerIdentity, Replica, formation};
 use crate::machine::StateMachine;
 use crate::messages::answer::{Answer, Failure};
 use crate::messages::peer::PeerMessage;
+use crate::messages::state_report::{REPORT_INDEX, StateReport};
 use crate::observe::recorder::Observation;
 
 impl<M: StateMachine, W> Replica<M, W> {
@@ -108,6 +109,13 @@ impl<M: StateMachine, W> Replica<M, W> {
             PeerMessage::DiskFull => {
                 if shared.is_member(from) {
                     self.disk_full.handle_peer_full(shared.now, from.id);
+                    self.rank_followers();
+                }
+            }
+            PeerMessage::StateHash { index: REPORT_INDEX, hash } => {
+                if shared.is_member(from) {
+                    self.succession.handle_report(shared, from.id, StateReport::from_hash(hash));
+                    self.rank_followers();
                 }
             }
             PeerMessage::CompareState { index } => {

@@ -3,6 +3,8 @@
 //! It holds all kinds of requests. The topics know a request only by its [`RequestId`]. Answering a request removes it
 //! from the table, so each is answered exactly once, by its topic or at its deadline.
 
+use std::time::Duration;
+
 use raft_core::{Instant, NodeId};
 use slotmap::{Key, KeyData, SlotMap};
 
@@ -78,9 +80,10 @@ pub(super) enum Requester<W> {
 }
 
 #[derive(Debug)]
-struct PendingRequest<W> {
-    kind: Kind,
-    requester: Requester<W>,
+pub(super) struct PendingRequest<W> {
+    pub(super) kind: Kind,
+    pub(super) requester: Requester<W>,
+    pub(super) timeout: Duration,
     deadline: Instant,
 }
 
@@ -136,6 +139,7 @@ impl<W> Pending<W> {
         &mut self,
         kind: Kind,
         requester: Requester<W>,
+        now: Instant,
         deadline: Instant,
     ) -> Result<RequestId, Requester<W>> {
         let count = self.counts.of(kind);
@@ -143,7 +147,7 @@ impl<W> Pending<W> {
             return Err(requester);
         }
         *count += 1;
-        Ok(self.requests.insert(PendingRequest { kind, requester, deadline }))
+        Ok(self.requests.insert(PendingRequest { kind, requester, timeout: deadline.since(now), deadline }))
     }
 
     /// The requests whose deadline has passed.
@@ -153,10 +157,10 @@ impl<W> Pending<W> {
     }
 
     /// Removes a request, if it has no answer yet.
-    pub(super) fn take(&mut self, request: RequestId) -> Option<Requester<W>> {
-        let PendingRequest { kind, requester, .. } = self.requests.remove(request)?;
-        *self.counts.of(kind) -= 1;
-        Some(requester)
+    pub(super) fn take(&mut self, request: RequestId) -> Option<PendingRequest<W>> {
+        let pending = self.requests.remove(request)?;
+        *self.counts.of(pending.kind) -= 1;
+        Some(pending)
     }
 }
 

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use raft_core::{Instant, LogIndex, Member, MemberRole, NodeId, Raft, Term};
+use raft_core::{Handicap, Instant, LogIndex, Member, MemberRole, NodeId, Raft, Term};
 
 use super::shared::Shared;
 use crate::observe::event::NodeEvent;
@@ -63,7 +63,10 @@ impl Priorities {
         let best = self.observe(shared, raft, better);
         // With priority 0 it waits only until a former leader that is stopping has fallen silent.
         let steady = protocol.election_timeout_max * if own == 0 { 1 } else { STEADY_TIMEOUTS };
-        let is_free = now >= self.transfer_after && !shared.wants_transfer() && !shared.is_stopping;
+        let is_free = now >= self.transfer_after
+            && !shared.wants_transfer()
+            && !shared.is_stopping
+            && !is_sending_snapshot(shared, raft);
         let (to, _) = best.filter(|(_, since)| is_free && now.since(*since) >= steady)?;
         self.transfer_after = now.after(protocol.election_timeout_max * (STEADY_TIMEOUTS << self.failures));
         self.failures = MAX_DOUBLINGS.min(self.failures + 1);
@@ -85,6 +88,7 @@ impl Priorities {
         let is_fit = |(id, matched): &(NodeId, LogIndex)| {
             *matched >= target
                 && better(*id).is_some()
+                && shared.handicap_of(*id) == Handicap::None
                 && raft.configuration().member_role(*id) == Some(&MemberRole::Voter)
                 && raft.silence_of(*id, now).is_some_and(|silence| silence < timeout)
         };
@@ -95,4 +99,13 @@ impl Priorities {
             .max_by_key(|(id, since)| (better(**id), now.since(**since)))
             .map(|(id, since)| (*id, *since))
     }
+}
+
+/// Whether a follower is receiving a snapshot, which another leader would have to send from its beginning.
+fn is_sending_snapshot(shared: &Shared, raft: &Raft) -> bool {
+    raft.configuration().members().any(|(id, _)| {
+        let has_begun = raft.snapshot_progress(id).is_some_and(|(_, stored_bytes)| stored_bytes > 0);
+        let silence = raft.silence_of(id, shared.now);
+        has_begun && silence.is_some_and(|silence| silence < shared.config.protocol.election_timeout_max)
+    })
 }

@@ -8,11 +8,12 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 use raft_core::{
-    ChangeRefusal, ClusterId, ClusterTime, Configuration, Effect, Input, Instant, LogIndex, LogPosition, MemberChange,
-    NodeId, PeerIdentity, ProposalId, ProposalRefusal, Raft, ReadId, RoleName, Snapshot, Term,
+    ChangeRefusal, ClusterId, ClusterTime, Configuration, Effect, Handicap, Input, Instant, LogIndex, LogPosition,
+    MemberChange, NodeId, PeerIdentity, ProposalId, ProposalRefusal, Raft, ReadId, RoleName, Snapshot, Term,
 };
 
 use super::ReplicaConfig;
+use super::apply_lag::ApplyLag;
 use super::cluster_clock::ClusterClock;
 use super::hold::{Delayed, Holds};
 use super::pending::RequestId;
@@ -43,6 +44,7 @@ pub(super) struct Shared {
     /// The last entry applied to the state machine.
     pub(super) applied: LogIndex,
     pub(super) applied_stamp: ClusterTime,
+    pub(super) apply_lag: ApplyLag,
     /// The feature level of the entries after it.
     pub(super) applied_level: u32,
     /// The entry after that is applied in part, so the state is that of no index.
@@ -111,6 +113,7 @@ impl Shared {
             formed,
             applied,
             applied_stamp: ClusterTime::default(),
+            apply_lag: ApplyLag::default(),
             applied_level: 0,
             is_between_slices: false,
             restoring: None,
@@ -177,6 +180,11 @@ impl Shared {
     /// Whether this leader is transferring its leadership (§3.10).
     pub(super) fn is_transferring(&self) -> bool {
         self.raft().is_some_and(|raft| raft.transfer_target().is_some())
+    }
+
+    /// What speaks against a follower as this leader's successor.
+    pub(super) fn handicap_of(&self, follower: NodeId) -> Handicap {
+        self.raft().and_then(|raft| raft.handicap_of(follower)).unwrap_or(Handicap::None)
     }
 
     /// Whether a transfer is in progress, or waits for a hold.

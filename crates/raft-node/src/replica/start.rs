@@ -8,6 +8,7 @@ use super::cluster_clock::ClusterClock;
 use super::disk_full::DiskFull;
 use super::evicted::Evicted;
 use super::formation::{Contest, Forming};
+use super::health::Health;
 use super::leader_changes::LeaderChanges;
 use super::log_copy::LogCopies;
 use super::log_repair::LogRepair;
@@ -20,6 +21,7 @@ use super::settings::{ReplicaConfig, Settings};
 use super::shared::{Formed, Shared};
 use super::snapshot::Snapshots;
 use super::state_check::StateCheck;
+use super::succession::Succession;
 use super::{APPLY_BUDGET, MAX_EFFORT_PER_ITERATION, Replica};
 use crate::disk::jobs::DiskCompletion;
 use crate::error::StartError;
@@ -90,6 +92,8 @@ impl<M: StateMachine, W> Replica<M, W> {
             scrubbing: Scrubbing::new(now, shared.config.scrub_interval),
             leader_changes: LeaderChanges::default(),
             priorities: Priorities::default(),
+            succession: Succession::default(),
+            health: Health::default(),
             voted_disks: None,
             apply_budget: APPLY_BUDGET,
             stopwatch: None,

@@ -5,7 +5,7 @@
 //! exactly that index; a server that is past it skips the round. No server decides for another: **a server quarantines
 //! itself when a majority of the voters agrees on a hash that differs from its own.** It applies nothing more and
 //! serves no reads. Its log is unaffected, so it still votes and acknowledges entries. A leader's snapshot restores its
-//! state ([`Input::StateLost`]); a quarantined leader transfers its leadership first.
+//! state ([`Input::StateLost`]); a quarantined leader transfers its leadership first (`succession`).
 //!
 //! The hash is updated with each change, so it misses memory that changes by itself. Snapshots reveal that, as a server
 //! that restores one hashes it again: if another server rejects the leader's snapshot, the leader checks it, and
@@ -18,14 +18,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use raft_core::{Configuration, Input, Instant, LogIndex, NodeId, PeerIdentity};
+use raft_core::{Configuration, Instant, LogIndex, NodeId, PeerIdentity};
 
 use super::shared::Shared;
 use crate::messages::peer::PeerMessage;
 use crate::observe::event::NodeEvent;
-
-/// How long a leader without a usable state waits between two attempts to transfer its leadership.
-const TRANSFER_PAUSE: Duration = Duration::from_secs(1);
 
 /// The time that a comparison has before one that was brought forward replaces it.
 const HURRIED_INTERVAL: Duration = Duration::from_secs(1);
@@ -40,8 +37,6 @@ pub(super) struct StateCheck {
     round: Option<Round>,
     /// The members that the last round did not find equal to the others.
     missed: BTreeSet<NodeId>,
-    /// When this server, if it leads without a usable state, transfers its leadership.
-    transfer_at: Instant,
 }
 
 /// The comparison at one index.
@@ -65,18 +60,12 @@ pub(super) enum Finding {
 
 impl StateCheck {
     pub(super) fn new(now: Instant, interval: Duration) -> Self {
-        Self {
-            compare_at: now.after(interval),
-            compared_at: now,
-            round: None,
-            missed: BTreeSet::new(),
-            transfer_at: now,
-        }
+        Self { compare_at: now.after(interval), compared_at: now, round: None, missed: BTreeSet::new() }
     }
 
     /// When [`StateCheck::tick`] is next due.
-    pub(super) fn wakeup(&self, shared: &Shared) -> Instant {
-        if must_transfer(shared) { self.transfer_at.min(self.compare_at) } else { self.compare_at }
+    pub(super) const fn wakeup(&self) -> Instant {
+        self.compare_at
     }
 
     /// Brings the next comparison forward.
@@ -89,13 +78,8 @@ impl StateCheck {
         self.missed.contains(&id)
     }
 
-    /// Transfers the leadership of a server without a usable state. Returns whether it is time to compare the states.
-    pub(super) fn tick(&mut self, shared: &mut Shared) -> bool {
-        // A server whose state is being restored may still have the most up-to-date log and be elected.
-        if must_transfer(shared) && shared.now >= self.transfer_at {
-            self.transfer_at = shared.now.after(TRANSFER_PAUSE);
-            shared.step(Input::Transfer { to: None });
-        }
+    /// Returns whether it is time to compare the states.
+    pub(super) fn tick(&mut self, shared: &Shared) -> bool {
         if shared.now < self.compare_at {
             return false;
         }
@@ -186,16 +170,6 @@ impl StateCheck {
     pub(super) fn abandon_round(&mut self) {
         self.round = None;
     }
-
-    /// Makes a leader that has lost its state transfer its leadership at the next tick.
-    pub(super) const fn transfer_soon(&mut self, now: Instant) {
-        self.transfer_at = now;
-    }
-}
-
-/// Whether this server leads without a usable state.
-fn must_transfer(shared: &Shared) -> bool {
-    !shared.is_state_usable() && shared.is_leader() && !shared.is_transferring()
 }
 
 impl Round {

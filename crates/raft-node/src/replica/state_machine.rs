@@ -205,7 +205,6 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.shared.counters.quarantines += 1;
         self.shared.events.push(why);
         self.state_check.abandon_round();
-        self.state_check.transfer_soon(self.shared.now);
         self.snapshots.abandon();
         self.requests.reads.fail_all(&mut self.shared, Failure::NoLeader);
         // The commands in the log are applied on other servers only.

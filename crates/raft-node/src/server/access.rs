@@ -11,6 +11,7 @@ use crate::machine::StateMachine;
 use crate::machine::feature_levels::FeatureLevels;
 use crate::messages::answer::{CopyCursor, Leadership, Members};
 use crate::observe::event::CatchUp;
+use crate::observe::trouble::Trouble;
 use crate::replica::{LevelBlocked, LogCopy, MemberRequest, NEVER, Replica, Request, Status};
 
 /// A service's access to its node.
@@ -276,6 +277,11 @@ impl<M: StateMachine, W> Access<'_, M, W> {
     /// Whether its disk is full, or those of too many others to commit a command.
     pub fn is_out_of_space(&self) -> bool {
         self.replica.is_out_of_space()
+    }
+
+    /// Why this server cannot serve its clients, if it cannot.
+    pub fn trouble(&self) -> Option<Trouble> {
+        self.replica.trouble()
     }
 
     /// For how long nothing has been committed, once that is too long.

@@ -11,7 +11,7 @@ use raft_net::{Announcement, HandshakeRefusal, Hello, LinkKind, PROTOCOL_VERSION
 
 use crate::machine::StateMachine;
 use crate::machine::feature_levels::FeatureLevels;
-use crate::messages::peer::STREAMED_CHUNKS_VERSION;
+use crate::messages::peer::LINK_VERSION;
 use crate::replica::{Claim, PeerEvent, PeerIdentity, Replica};
 
 /// What a node shows in handshakes, and checks them against.
@@ -345,7 +345,7 @@ impl HandshakeView {
         let mut announcement = Announcement::of_level(self.levels.supported).with_raise_to(self.levels.raise_to);
         announcement.accepts_plaintext = self.accepts_plaintext;
         announcement.leader_priority = self.leader_priority;
-        announcement.link_version = STREAMED_CHUNKS_VERSION;
+        announcement.link_version = LINK_VERSION;
         announcement
     }
 
@@ -419,7 +419,7 @@ mod tests {
         assert_eq!(view.announcement_to(id(3)).to_disk, None, "no member");
         assert_eq!([2, 3, 4].map(|to| view.announcement_to(id(to)).is_invitation), [false, false, true]);
         let mut of_acceptor = Announcement::of_level(2).with_raise_to(Some(1));
-        of_acceptor.link_version = 1;
+        of_acceptor.link_version = 2;
         assert_eq!(view.announcement(), of_acceptor);
         assert_eq!(view.check_announcement(2, &Announcement::of_level(1)), Ok(()));
         let refusal = HandshakeRefusal::BelowFeatureLevel { id: 2, supported: 0, level: 1 };

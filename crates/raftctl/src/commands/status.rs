@@ -251,6 +251,10 @@ impl Command for CheckHealth {
             let cure = "see `status`, and check the disks and the links between the nodes";
             return Err(CommandError::new(FailureKind::Timeout, format!("{}; {cure}", replication::stall(stall_ms))));
         }
+        if let Some(trouble) = details.trouble {
+            return Err(CommandError::new(FailureKind::Timeout, trouble));
+        }
+
         Ok(Healthy { revision })
     }
 }

@@ -3,6 +3,8 @@
 use std::fmt::Display;
 use std::time::Duration;
 
+use raft_node::cluster::Trouble;
+
 use super::node::NodeSample;
 use super::sampler::Missing;
 
@@ -104,13 +106,17 @@ fn member(NodeSample { status, is_contested, .. }: &NodeSample) -> Option<&'stat
 fn caught_up(NodeSample { metrics, .. }: &NodeSample) -> Option<String> {
     if metrics.lag_entries > MAX_LAG_ENTRIES {
         Some(format!("{} committed entries are not applied yet", metrics.lag_entries))
+    } else if let Some(trouble @ Trouble::NotApplying(_)) = metrics.trouble {
+        Some(trouble.to_string())
     } else {
         (!metrics.has_applied_current_term).then(|| "no entry of the current term is applied yet".to_owned())
     }
 }
 
 fn commits(NodeSample { metrics, .. }: &NodeSample) -> Option<String> {
-    metrics.commit_stall.map(|stall| format!("entries are waiting, and none has committed for {} s", stall.as_secs()))
+    let stall = metrics.commit_stall.map(Trouble::NotCommitting);
+    let failures = metrics.trouble.filter(|trouble| matches!(trouble, Trouble::CommandsFail(..)));
+    stall.or(failures).map(|trouble| trouble.to_string())
 }
 
 fn disk(node: &NodeSample) -> Option<Failure> {
@@ -154,6 +160,12 @@ mod tests {
         assert_eq!(failed(|node| node.is_contested = true), "member: NoState");
         assert_eq!(failed(|node| node.is_store_full = true), "");
         assert_eq!(failed(|node| node.metrics.commit_stall = Some(Duration::from_secs(5))), "commits: NoConsensus");
+        const FAILING: Trouble = Trouble::CommandsFail(Duration::MAX, raft_node::Failure::Timeout);
+        assert_eq!(failed(|node| node.metrics.trouble = Some(FAILING)), "commits: NoConsensus");
+        assert_eq!(
+            failed(|node| node.metrics.trouble = Some(Trouble::NotApplying(Duration::MAX))),
+            "caught_up: NoConsensus"
+        );
         assert_eq!(failed(|node| node.status.is_removed = true), "member: NoState");
         assert_eq!(failed(|node| node.status.is_newcomer = true), "member: NoState");
         assert_eq!(failed(|node| node.status.leader = None), "leader: NoConsensus");

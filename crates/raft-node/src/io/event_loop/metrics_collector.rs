@@ -117,6 +117,7 @@ impl MetricsCollector {
         let mut metrics = self.totals.clone();
         metrics.disk_wait = self.disk_progress.map_or(Duration::ZERO, |(_, since)| now.since(since));
         metrics.commit_stall = replica.commit_stall();
+        metrics.trouble = replica.trouble();
         metrics.limits = replica.limits();
         if let Some(raft) = replica.raft() {
             let applied = replica.applied_index();

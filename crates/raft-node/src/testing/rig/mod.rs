@@ -31,7 +31,7 @@ use crate::disk::queue::DiskQueue;
 use crate::disk::snapshot_worker::SnapshotWorker;
 use crate::error::NodeError;
 use crate::machine::StateMachine;
-use crate::messages::peer::STREAMED_CHUNKS_VERSION;
+use crate::messages::peer::LINK_VERSION;
 use crate::observe::event::NodeEvent;
 use crate::replica::{LogRead, Replica, Settings};
 use crate::server::Server;
@@ -209,7 +209,7 @@ impl<P: Program> Rig<P> {
             host: self.new_host(id),
             listed: BTreeMap::new(),
             known_members: known_members.to_vec(),
-            link_version: STREAMED_CHUNKS_VERSION,
+            link_version: LINK_VERSION,
             running: None,
             events: Vec::new(),
         };

@@ -1,0 +1,60 @@
+//! Why a node cannot serve its clients, and what its operator can do.
+
+use std::fmt;
+use std::time::Duration;
+
+use crate::messages::answer::Failure;
+
+/// Why a node cannot serve its clients. Its text names the cause and the cure, but no address and no data.
+///
+/// A node that refuses some commands under overload, and completes others, is in no trouble.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Trouble {
+    /// Its state is wrong or lost, and only the snapshot of another member can replace it.
+    NoState,
+    /// Its state is being restored from the leader's snapshot.
+    Restoring,
+    /// Its disk has lost entries, which only another member can supply.
+    LogIncomplete,
+    /// It knows no leader.
+    NoLeader,
+    /// A committed entry has waited so long for the state machine.
+    NotApplying(Duration),
+    /// Entries have waited so long without any commit.
+    NotCommitting(Duration),
+    /// All commands of its clients have failed for so long, the last one for this reason.
+    CommandsFail(Duration, Failure),
+}
+
+impl fmt::Display for Trouble {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        const CHECK_HARDWARE: &str = "check the disks and the links between the nodes";
+
+        match self {
+            Self::NoState => f.write_str(
+                "the state is unusable until another member sends its own; start a member whose state is intact, or \
+                 restore a backup if there is none",
+            ),
+            Self::Restoring => f.write_str(
+                "the state is being restored from the leader's snapshot; if that does not end, check this node's disks",
+            ),
+            Self::LogIncomplete => f.write_str(
+                "the disk has lost entries, which no member has supplied yet; start the stopped members, or use \
+                 `recover` if all are running",
+            ),
+            Self::NoLeader => f.write_str("no leader is known; check that a majority of the voters is reachable"),
+            Self::NotApplying(lag) => write!(
+                f,
+                "committed entries have waited {} s for the state machine; check its processor, disk and locks",
+                lag.as_secs()
+            ),
+            Self::NotCommitting(stall) => {
+                write!(f, "entries are waiting, and none has committed for {} s; {CHECK_HARDWARE}", stall.as_secs())
+            }
+            Self::CommandsFail(lasted, failure) => {
+                write!(f, "all writes have failed for {} s ({failure}); {CHECK_HARDWARE}", lasted.as_secs())
+            }
+        }
+    }
+}

@@ -1,0 +1,122 @@
+//! Whether a server can serve its clients. It knows several causes of trouble, and finds all others by their effect:
+//! commands fail, and none succeeds. Trouble that lasts is logged, so a server never waits in silence.
+
+use std::time::Duration;
+
+use raft_core::Instant;
+
+use super::Replica;
+use super::shared::Shared;
+use crate::machine::StateMachine;
+use crate::messages::answer::{Answer, Failure};
+use crate::observe::event::NodeEvent;
+use crate::observe::trouble::Trouble;
+
+/// By this lag of the state machine, most clients have given up.
+const MAX_APPLY_LAG: Duration = Duration::from_secs(5);
+/// For so long all commands may fail. The onset of an overload takes less.
+const MAX_FAILING: Duration = Duration::from_secs(8);
+/// Failures are forgotten after a little more than the usual timeout. Otherwise a server that a load balancer has
+/// dropped would never return.
+const FORGET_AFTER: Duration = Duration::from_secs(6);
+/// The failure of a command with a shorter timeout says more about its client than about the server.
+const LEAST_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// How long trouble lasts before it is logged, and how often that is repeated.
+const LOG_AFTER: Duration = Duration::from_secs(5);
+const LOG_INTERVAL: Duration = Duration::from_secs(60);
+
+#[derive(Debug, Default)]
+pub(super) struct Health {
+    failures: Option<Failures>,
+    /// During trouble: when it is logged next.
+    log_at: Option<Instant>,
+    is_logged: bool,
+}
+
+/// The commands that have failed since the last success.
+#[derive(Clone, Copy, Debug)]
+struct Failures {
+    first_at: Instant,
+    last_at: Instant,
+    last: Failure,
+}
+
+impl Health {
+    /// Notes the answer to a command, whether its client is here or at a follower.
+    pub(super) fn note_answer(&mut self, now: Instant, timeout: Duration, answer: &Answer) {
+        let Answer::Failed(last) = *answer else { return self.forget_failures() };
+
+        // The others are mistakes of the client, or have a check of their own.
+        let is_symptom =
+            matches!(last, Failure::Timeout | Failure::Overloaded | Failure::NoLeader | Failure::LeaderChanged);
+        if is_symptom && timeout >= LEAST_TIMEOUT {
+            let first_at = self.recent_failures(now).map_or(now, |failures| failures.first_at);
+            self.failures = Some(Failures { first_at, last_at: now, last });
+        }
+    }
+
+    /// What has failed for lack of a leader says nothing about the one that is known now.
+    pub(super) fn handle_leader_known(&mut self) {
+        self.failures.take_if(|failures| failures.last == Failure::NoLeader);
+    }
+
+    const fn forget_failures(&mut self) {
+        self.failures = None;
+    }
+
+    fn recent_failures(&self, now: Instant) -> Option<Failures> {
+        self.failures.filter(|failures| now.since(failures.last_at) < FORGET_AFTER)
+    }
+
+    fn failing(&self, now: Instant) -> Option<Trouble> {
+        let Failures { first_at, last_at, last } = self.recent_failures(now)?;
+
+        let lasted = last_at.since(first_at);
+        (lasted >= MAX_FAILING).then_some(Trouble::CommandsFail(lasted, last))
+    }
+
+    pub(super) fn log(&mut self, shared: &mut Shared, trouble: Option<Trouble>) {
+        match trouble {
+            // Elections, forming and joining have their own lines.
+            Some(Trouble::NoLeader) => self.log_at = None,
+            Some(trouble) => {
+                if shared.now >= *self.log_at.get_or_insert(shared.now.after(LOG_AFTER)) {
+                    shared.events.push(NodeEvent::CannotServe(trouble));
+                    self.log_at = Some(shared.now.after(LOG_INTERVAL));
+                    self.is_logged = true;
+                }
+            }
+            None => {
+                self.log_at = None;
+                if std::mem::take(&mut self.is_logged) {
+                    shared.events.push(NodeEvent::ServesAgain);
+                }
+            }
+        }
+    }
+}
+
+impl<M: StateMachine, W> Replica<M, W> {
+    /// Why this server cannot serve its clients, if it cannot.
+    #[doc(hidden)]
+    pub fn trouble(&self) -> Option<Trouble> {
+        let lag = self.shared.apply_lag.at(self.shared.now);
+
+        if self.is_restoring() {
+            Some(Trouble::Restoring)
+        } else if self.is_recovering() && self.leader().is_none() {
+            Some(Trouble::LogIncomplete)
+        } else if self.is_quarantined() {
+            Some(Trouble::NoState)
+        } else if self.leader().is_none() {
+            Some(Trouble::NoLeader)
+        } else if lag >= MAX_APPLY_LAG {
+            Some(Trouble::NotApplying(lag))
+        } else if let Some(stall) = self.commit_stall() {
+            Some(Trouble::NotCommitting(stall))
+        } else {
+            self.health.failing(self.shared.now)
+        }
+    }
+}
