@@ -10,8 +10,13 @@ use crate::disk::{Disk, DiskFile};
 use crate::error::{OpenError, WriteError, cannot_make_room, cannot_open, cannot_write, corrupt};
 use crate::small_file::{TEMPORARY_SUFFIX, give_name, remove_if_no_room, sync_names};
 
-/// How far a segment is filled ahead at a time, in bytes. One sync covers the filler of that much log.
-const FILL_STEP_BYTES: u64 = 1 << 20;
+/// For how many batches of its own size a batch fills the segment. It waits for that filler, so more would lengthen the
+/// slowest writes. Each step costs a sync, so fewer would lower the rate.
+const BATCHES_PER_STEP: u64 = 32;
+/// The smallest step of filler, in bytes. Below it, the sync takes most of the time.
+const MIN_STEP_BYTES: u64 = 128 << 10;
+/// The largest step of filler, in bytes. Idle logs and new segments take it too.
+const MAX_STEP_BYTES: u64 = 1 << 20;
 
 /// The segment that is being written.
 #[derive(Debug)]
@@ -60,31 +65,37 @@ impl<F: DiskFile> ActiveSegment<F> {
         (bytes, chain)
     }
 
-    /// Fills the segment so that at least `size_bytes` of durable filler follow the last batch.
+    /// Fills the segment so that at least `size_bytes` of durable filler follow the last batch: what is
+    /// [needed for](Self::needed_for) the next one. The smaller that batch, the less filler it waits for.
     pub(super) fn make_filled(&mut self, size_bytes: u64, segment_bytes: u64) -> Result<(), WriteError> {
         let needed = self.end + size_bytes;
         if needed <= self.filled_to {
             return Ok(());
         }
-        let stepped = self.step_end(needed).min(segment_bytes);
+
+        // The unit of filler that must follow the batch is not used up.
+        let batch_bytes = size_bytes - self.header.unit.bytes();
+        // With powers of two, a large step ends where a small one does, however the load changes.
+        let step_bytes = (batch_bytes * BATCHES_PER_STEP).next_power_of_two().clamp(MIN_STEP_BYTES, MAX_STEP_BYTES);
+        let stepped = self.step_end(needed, step_bytes).min(segment_bytes);
         self.fill_to(stepped.max(needed))
     }
 
-    /// Adds a step of filler if less than half a step is left. Called when there is time.
+    /// Adds the largest step of filler if less than half of one is left. Called when there is time.
     pub(super) fn fill_ahead(&mut self, segment_bytes: u64) -> Result<(), WriteError> {
-        let wanted = (self.end + FILL_STEP_BYTES / 2).min(segment_bytes);
+        let wanted = (self.end + MAX_STEP_BYTES / 2).min(segment_bytes);
         if wanted <= self.filled_to {
             return Ok(());
         }
-        self.fill_to(self.step_end(wanted).min(segment_bytes))
+        self.fill_to(self.step_end(wanted, MAX_STEP_BYTES).min(segment_bytes))
     }
 
     /// The first end of a step at or after `offset`. All servers write about the same bytes, so the segment's random ID shifts its
     /// steps. While one server fills, the others then still make a majority.
-    fn step_end(&self, offset: u64) -> u64 {
-        let random = (self.header.segment_id % u128::from(FILL_STEP_BYTES)) as u64;
+    fn step_end(&self, offset: u64, step_bytes: u64) -> u64 {
+        let random = (self.header.segment_id % u128::from(MAX_STEP_BYTES)) as u64;
         let shift = self.header.unit.up(random);
-        (offset + shift).next_multiple_of(FILL_STEP_BYTES) - shift
+        (offset + shift).next_multiple_of(step_bytes) - shift
     }
 
     /// Fills the file up to offset `to`; durable on return. If there is no space, the next call writes the same filler
@@ -99,7 +110,7 @@ impl<F: DiskFile> ActiveSegment<F> {
     fn write_filler(&mut self, from: u64, to: u64) -> Result<(), WriteError> {
         let mut at = from;
         while at < to {
-            let step_end = to.min(at + FILL_STEP_BYTES);
+            let step_end = to.min(at + MAX_STEP_BYTES);
             self.buffer.clear();
             self.header.filler().append_to(&mut self.buffer, at, step_end);
             self.file.write_at(at, &self.buffer).map_err(cannot_make_room("write", self.path.clone()))?;
@@ -151,7 +162,7 @@ impl<F: DiskFile> NewSegment<F> {
         file.bypass_cache();
         let end = header.unit.first_batch_at();
         let mut segment = ActiveSegment { file, path, header, end, filled_to: SECTOR, buffer: Vec::new() };
-        segment.fill_to(FILL_STEP_BYTES.min(segment_bytes))?;
+        segment.fill_to(MAX_STEP_BYTES.min(segment_bytes))?;
 
         let mut batch = BatchBuilder::default();
         batch.begin(header.start.last_index);

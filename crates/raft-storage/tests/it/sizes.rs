@@ -116,3 +116,31 @@ fn servers_with_the_same_log_fill_their_segments_at_different_entries() {
     let [first, second] = [1, 2].map(filling_entries);
     assert!(first.len() >= 2 && first.iter().all(|index| !second.contains(index)), "{first:?} and {second:?}");
 }
+
+#[test]
+fn the_step_of_filler_follows_the_size_of_the_batches() {
+    let disk = MemDisk::new();
+    let (mut storage, _) = Storage::open(disk.clone(), small_segments(1, 64 << 20)).unwrap();
+    let file = disk.clone().open(FIRST_SEGMENT).unwrap().unwrap();
+    let mut expected = Vec::new();
+    let mut append_until_the_file_grows = |payload_bytes| {
+        let before = file.len().unwrap();
+        while file.len().unwrap() == before {
+            let entries = [sized(expected.len() as u64 + 1, payload_bytes)];
+            append(&mut storage, &entries);
+            expected.extend(entries);
+        }
+        file.len().unwrap() - before
+    };
+
+    // The load rises, and falls again.
+    for (payload_bytes, step_kib) in [(4_000, 128), (12_000, 512), (100_000, 1024), (1_000, 128)] {
+        // The first step only reaches the next boundary of the new steps.
+        append_until_the_file_grows(payload_bytes);
+        assert_eq!(append_until_the_file_grows(payload_bytes), step_kib << 10, "entries of {payload_bytes} bytes");
+    }
+
+    drop(storage);
+    disk.crash(|_, _| 0);
+    assert_eq!(Storage::open(disk, options(2)).unwrap().1.entries, expected);
+}
