@@ -35,7 +35,7 @@ impl Authority {
         parameters.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         parameters.key_usages = vec![KeyUsagePurpose::KeyCertSign];
         change(&mut parameters);
-        let issuer = CertifiedIssuer::self_signed(parameters, KeyPair::generate()?)?;
+        let issuer = CertifiedIssuer::self_signed(parameters, new_key()?)?;
         fs::create_dir_all(folder).with_context(|| format!("cannot create {}", folder.display()))?;
         write(&folder.join(format!("{name}.pem")), &issuer.pem())?;
         Ok(Self { issuer, folder: folder.to_owned() })
@@ -69,7 +69,7 @@ impl Authority {
         parameters.extended_key_usages = vec![ServerAuth, ClientAuth];
         parameters.use_authority_key_identifier_extension = true;
         change(&mut parameters);
-        let key = KeyPair::generate()?;
+        let key = new_key()?;
         write(&self.folder.join(format!("{name}-key.pem")), &key.serialize_pem())?;
         write(&self.folder.join(format!("{name}.pem")), &parameters.signed_by(&key, &self.issuer)?.pem())
     }
@@ -98,6 +98,11 @@ pub fn server_flags(folder: &Path) -> Vec<String> {
 /// The flags with which `raftctl` or `curl` connects as `name`.
 pub fn client_flags(folder: &Path, name: &str) -> Vec<String> {
     flags(folder, &[("cacert", "ca"), ("cert", name), ("key", &format!("{name}-key"))])
+}
+
+/// On the most common curve. rcgen would choose P-384, whose handshakes take several times as long.
+fn new_key() -> Result<KeyPair> {
+    Ok(KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?)
 }
 
 fn flags(folder: &Path, files: &[(&str, &str)]) -> Vec<String> {
