@@ -15,6 +15,7 @@ pub mod ports;
 pub mod process;
 mod server;
 pub mod skips;
+mod slow_disk;
 mod system;
 pub mod usage;
 pub mod wait;
@@ -23,6 +24,7 @@ pub use hosts::Hosts;
 pub use ports::Ports;
 pub use process::Process;
 pub use server::Server;
+pub use slow_disk::SlowDisk;
 pub use system::{Peers, System};
 
 /// Whether the programs are built with their portable forms, although the system may have more.

@@ -30,6 +30,7 @@ mod relay;
 #[cfg(test)]
 mod tests;
 
+use std::net::Ipv4Addr;
 use std::os::fd::{AsFd as _, OwnedFd};
 use std::process::Command;
 use std::sync::Arc;
@@ -94,6 +95,16 @@ impl Hosts {
                 network.set_link(other, one, link);
             }
         }
+    }
+
+    /// Makes new connections use CUBIC, the usual congestion control of Linux, whatever this machine's default is.
+    ///
+    /// # Errors
+    /// If the kernel lacks it.
+    pub fn use_cubic(&self) -> Result<()> {
+        let subnet = *address(0, 0).ip() & Ipv4Addr::new(255, 255, 255, 0);
+        let change = format!("route replace {subnet}/24 dev {DEVICE} congctl cubic");
+        (0..).take(self.namespaces.len()).try_for_each(|host| self.on(host, || run_ip(&change)))
     }
 
     /// The bytes of all packets that have arrived at `to` from `from`, with their headers.
