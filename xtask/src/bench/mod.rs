@@ -8,9 +8,11 @@
 //! | `measure` | what all measurements share: their length, and taking turns |
 //! | `loads`, `redis`, `recovery`, `memory` | compare the systems |
 //! | `round_trips` | compares them on hosts that are far apart |
+//! | `overload` | compares them under more writes than a link or a disk can carry |
+//! | `reconnect` | measures a thousand clients that log in to raftd at once |
 //! | `curves` | measures raftd alone while one quantity grows |
 //! | `results`, `setting` | the stored results, with machine and versions |
-//! | `page`, `sections`, `table`, `plot` | `docs/reference/benchmarks.md`, its tables and its charts |
+//! | `page`, `sections`, `overload_sections`, `table`, `plot` | `docs/reference/benchmarks.md`, its tables and its charts |
 //! | `readme` | the README's table |
 //!
 //! The load comes from separate programs, mostly from `tests/bench/load`: no client is linked here.
@@ -20,10 +22,13 @@ mod loads;
 mod measure;
 mod memory;
 mod nodes;
+mod overload;
+mod overload_sections;
 mod page;
 mod part;
 mod plot;
 mod readme;
+mod reconnect;
 mod recovery;
 mod redis;
 mod results;
@@ -84,7 +89,7 @@ impl Arguments {
                 return self.only.contains(part);
             }
             // A run without etcd or Valkey must not need their programs.
-            let rival = if *part == Part::RoundTrips { System::Etcd } else { System::Valkey };
+            let rival = if matches!(part, Part::RoundTrips | Part::Overload) { System::Etcd } else { System::Valkey };
             tools::of_part(*part).is_empty() || self.against.contains(&rival)
         };
         Part::value_variants().iter().copied().filter(is_chosen).collect()
@@ -199,6 +204,8 @@ fn measure_part<'a>(bench: &'a Bench, part: Part, filled: &mut Vec<Nodes<'a>>) -
         Part::Million => bench.million(),
         Part::Memory => bench.memory(),
         Part::RoundTrips => bench.round_trips(),
+        Part::Overload => bench.overload(),
+        Part::Reconnect => bench.reconnect(),
         Part::Nodes => bench.curve(&curves::MEMBERS),
         Part::Connections => bench.curve(&curves::CONNECTIONS),
         Part::Keys => bench.curve(&curves::KEYS),

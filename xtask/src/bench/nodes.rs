@@ -10,7 +10,7 @@ use raftd_local::certificates::Authority;
 use raftd_local::child::bound_to_us;
 use raftd_local::hosts::{Host, address};
 use raftd_local::patience::within;
-use raftd_local::{Hosts, Peers, Ports, Server};
+use raftd_local::{Hosts, Peers, Ports, Server, SlowDisk};
 use serde_json::Value;
 
 use super::results::Figures;
@@ -36,6 +36,8 @@ pub(crate) struct Nodes<'a> {
     /// The `--protocol` of the load generator; at first the system's own.
     pub(crate) protocol: &'static str,
     servers: Vec<Server>,
+    /// One for each server, or none.
+    disks: Vec<SlowDisk>,
     /// If set, node N runs on host N, and not on loopback.
     hosts: Option<Hosts>,
     /// Those of a cluster on loopback, which stay reserved while it runs.
@@ -45,15 +47,25 @@ pub(crate) struct Nodes<'a> {
 impl<'a> Nodes<'a> {
     /// Starts `count` nodes without data, and waits for a leader.
     pub(crate) fn start(programs: &'a Programs, folder: &Path, count: usize, tuning: Tuning) -> Result<Self> {
+        let nodes = Self::launch(programs, folder, count, tuning)?;
+        nodes.leader()?;
+        Ok(nodes)
+    }
+
+    /// Likewise, without asking for the leader, which needs a cluster without TLS.
+    pub(crate) fn launch(programs: &'a Programs, folder: &Path, count: usize, tuning: Tuning) -> Result<Self> {
         let ports = Ports::reserve()?;
         // Several clusters of a system can run at once.
         let folder = folder.join(format!("{}-{}", programs.system.name(), ports.address(0)));
+        if tuning.has_tls() {
+            Authority::new(&folder, "ca")?.issue("server")?;
+        }
+
         let address = |id: u64| [2 * id, 2 * id + 1].map(|number| ports.address(number));
         let addresses = (0..).take(count).map(address).collect();
         let mut nodes = Self::new(programs, folder, addresses, tuning);
         nodes.ports = Some(ports);
         (1..=count).try_for_each(|id| nodes.start_node(id))?;
-        nodes.leader()?;
         Ok(nodes)
     }
 
@@ -66,13 +78,17 @@ impl<'a> Nodes<'a> {
         tuning: Tuning,
     ) -> Result<Self> {
         let folder = folder.join(format!("{}-on-hosts", programs.system.name()));
-        if tuning == Tuning::WorldWithTls {
+        if tuning.has_tls() {
             let ips = members.iter().map(|host| (*address(*host, CLIENT_PORT).ip()).into());
             Authority::new(&folder, "ca")?.issue_for("server", ips)?;
         }
         let addresses_of = |host: &Host| [CLIENT_PORT, PEER_PORT].map(|port| address(*host, port).to_string());
         let mut nodes = Self::new(programs, folder, members.iter().map(addresses_of).collect(), tuning);
         nodes.hosts = Some(hosts.clone());
+        if tuning == Tuning::ContinentOnSlowDisks {
+            nodes.disks = nodes.servers.iter().map(|server| SlowDisk::new(&server.data)).collect::<Result<_>>()?;
+        }
+
         (1..=members.len()).try_for_each(|id| nodes.start_node(id))?;
         Ok(nodes)
     }
@@ -85,7 +101,18 @@ impl<'a> Nodes<'a> {
         let addresses = addresses.into_iter().map(|[client, _]| client).collect();
         let servers = peers.keys().map(|id| Server::new(system.kind(), &folder, *id)).collect();
         let protocol = system.protocol();
-        Self { programs, folder, addresses, peers, tuning, protocol, servers, hosts: None, ports: None }
+        Self {
+            programs,
+            folder,
+            addresses,
+            peers,
+            tuning,
+            protocol,
+            servers,
+            disks: Vec::new(),
+            hosts: None,
+            ports: None,
+        }
     }
 
     /// The folder with the nodes' data and logs.
@@ -129,15 +156,24 @@ impl<'a> Nodes<'a> {
     pub(crate) fn start_node(&mut self, id: usize) -> Result<()> {
         let system = self.system();
         let (server, client) = self.servers.iter_mut().zip(&self.addresses).nth(id - 1).context("unknown node")?;
-        let scheme = if system == System::Etcd && self.tuning == Tuning::WorldWithTls { "https://" } else { "" };
+        let scheme = if system == System::Etcd && self.tuning.has_tls() { "https://" } else { "" };
         let mut flags = server.system.flags(server.id, &format!("{scheme}{client}"), &self.peers);
         flags.extend(system.flags(self.tuning));
-        let mut program = Command::new(&self.programs.server);
+
+        let mut program = match self.disks.get(id - 1) {
+            Some(disk) => disk.command(&self.programs.server),
+            None => Command::new(&self.programs.server),
+        };
         program.current_dir(&self.folder);
         match &self.hosts {
             Some(hosts) => hosts.on(Host::try_from(id)?, || server.start(program, &flags)),
             None => server.start(program, &flags),
         }
+    }
+
+    /// Limits the disk of each node, with [`Tuning::ContinentOnSlowDisks`].
+    pub(crate) fn set_disk_rate(&self, bytes_per_second: u64) -> Result<()> {
+        self.disks.iter().try_for_each(|disk| disk.set_rate(bytes_per_second))
     }
 
     /// Kills a node with SIGKILL, and waits for its end.

@@ -35,6 +35,10 @@ pub(crate) enum Part {
     Memory,
     /// Round trips of requests and transfers on hosts that are far apart; needs root
     RoundTrips,
+    /// Writes at a fixed rate, up to ten times what a narrow link or a slow disk can carry; needs root
+    Overload,
+    /// A thousand clients connect to raftd at once, with TLS and passwords
+    Reconnect,
     /// Writes by number of members; this and the following parts measure raftd alone
     Nodes,
     /// Writes by number of connections, each with one request in flight
@@ -69,6 +73,8 @@ impl Part {
             Self::Memory => "Memory",
             Self::Million => "One million keys",
             Self::RoundTrips => "Round trips between distant sites",
+            Self::Overload => "Overload",
+            Self::Reconnect => "A thousand clients reconnect",
             Self::Nodes => "Writes by cluster size",
             Self::Connections => "Writes by number of connections",
             Self::Keys => "Writes by number of keys",

@@ -2,6 +2,7 @@
 
 use super::curves::{self, Curve};
 use super::loads::{FLOOR, SATURATED, SINGLE};
+use super::overload_sections::{OVERLOAD_METHOD, RECONNECT_METHOD, overload, reconnect};
 use super::part::Part;
 use super::plot::{Line, Scale, draw, draw_bars};
 use super::results::{ONLY_STEP, Section, median};
@@ -31,6 +32,8 @@ pub(crate) fn blocks(part: Part, section: &Section) -> Vec<Block> {
         Part::Million => vec![million(section)],
         Part::Memory => vec![memory(section)],
         Part::RoundTrips => round_trips(section),
+        Part::Overload => overload(section),
+        Part::Reconnect => vec![reconnect(section)],
         Part::Nodes => curve(part, section, &curves::MEMBERS),
         Part::Connections => curve(part, section, &curves::CONNECTIONS),
         Part::Keys => curve(part, section, &curves::KEYS),
@@ -89,6 +92,8 @@ const fn method(part: Part) -> &'static str {
              A figure is a median time divided by the round trip, from one round, so it includes the CPU and the disk. Unless a row says otherwise,\n\
              the round trip is 120 ms, the client runs beside its node, and both systems have the [timers](../operate/sites.md#timers) for that distance."
         }
+        Part::Overload => OVERLOAD_METHOD,
+        Part::Reconnect => RECONNECT_METHOD,
         Part::Nodes => {
             "From here on raftd runs alone, for one round and by default with 256 writes in flight. All members share the cores and the disk."
         }

@@ -30,6 +30,8 @@ pub(crate) enum Tuning {
     RedisLeaseReads,
     /// The timers of `docs/operate/sites.md` for round trips of up to 100 ms, for all systems.
     Continent,
+    /// The same, and each node has a disk of its own whose rate can be limited.
+    ContinentOnSlowDisks,
     /// Those for up to 300 ms.
     World,
     /// The same, and clients need TLS. The certificate is `server.pem`, beside the folders of the nodes.
@@ -38,6 +40,8 @@ pub(crate) enum Tuning {
     WorldWithSnapshots,
     /// Early snapshots with the default timers.
     Snapshots,
+    /// TLS for clients with the default timers.
+    Tls,
 }
 
 impl Tuning {
@@ -45,11 +49,15 @@ impl Tuning {
     /// to twice that timeout.
     const fn timers_ms(self) -> Option<(u64, u64)> {
         match self {
-            Self::Default | Self::RedisLeaseReads | Self::Snapshots => None,
+            Self::Default | Self::RedisLeaseReads | Self::Snapshots | Self::Tls => None,
             Self::EqualTimers => Some((200, 20)),
-            Self::Continent => Some((1_000, 100)),
+            Self::Continent | Self::ContinentOnSlowDisks => Some((1_000, 100)),
             Self::World | Self::WorldWithTls | Self::WorldWithSnapshots => Some((3_000, 300)),
         }
+    }
+
+    pub(crate) const fn has_tls(self) -> bool {
+        matches!(self, Self::WorldWithTls | Self::Tls)
     }
 
     const fn has_early_snapshots(self) -> bool {
@@ -102,13 +110,17 @@ impl System {
     pub(crate) const fn has(self, part: Part) -> bool {
         match part {
             Part::Put | Part::Local | Part::Million => true,
-            Part::Get | Part::Mix | Part::EtcdApi | Part::Failover | Part::FailoverEqual | Part::RoundTrips => {
-                !matches!(self, Self::Valkey)
-            }
+            Part::Get
+            | Part::Mix
+            | Part::EtcdApi
+            | Part::Failover
+            | Part::FailoverEqual
+            | Part::RoundTrips
+            | Part::Overload => !matches!(self, Self::Valkey),
             Part::Redis | Part::RedisReplicated | Part::RedisMemory | Part::Lua | Part::Memory => {
                 !matches!(self, Self::Etcd)
             }
-            Part::Nodes | Part::Connections | Part::Keys | Part::Values | Part::Followers => {
+            Part::Reconnect | Part::Nodes | Part::Connections | Part::Keys | Part::Values | Part::Followers => {
                 matches!(self, Self::Raftd)
             }
         }
@@ -172,7 +184,7 @@ impl System {
                 add("--client-output-buffer-limit", "replica 0 0 0");
             }
         }
-        if tuning == Tuning::WorldWithTls {
+        if tuning.has_tls() {
             add("--cert-file", "server.pem");
             add("--key-file", "server-key.pem");
         }

@@ -25,6 +25,7 @@ pub(crate) struct Tool {
 const ETCD: Tool = Tool { program: "etcd", option: None, source: "on Debian: apt install etcd-server" };
 const ETCDCTL: Tool = Tool { program: "etcdctl", option: None, source: "on Debian: apt install etcd-client" };
 const IP: Tool = Tool { program: "ip", option: None, source: "on Debian: apt install iproute2" };
+const MKFS: Tool = Tool { program: "mkfs.ext4", option: None, source: "on Debian: apt install e2fsprogs" };
 const VALKEY: Tool = Tool { program: "valkey-server", option: None, source: "conda-forge has valkey-server" };
 const CLI: Tool = Tool { program: "valkey-cli", ..VALKEY };
 const BENCHMARK: Tool =
@@ -47,8 +48,9 @@ pub(crate) const fn of_part(part: Part) -> &'static [Tool] {
         Part::RedisReplicated | Part::RedisMemory => &[BENCHMARK],
         Part::Lua => &[PYTHON],
         Part::RoundTrips => &[ETCDCTL, IP],
+        Part::Overload => &[IP, MKFS],
         Part::Put | Part::Get | Part::Local | Part::Mix | Part::EtcdApi => &[],
-        Part::Failover | Part::FailoverEqual | Part::Million | Part::Memory => &[],
+        Part::Failover | Part::FailoverEqual | Part::Million | Part::Memory | Part::Reconnect => &[],
         Part::Nodes | Part::Connections | Part::Keys | Part::Values | Part::Followers => &[],
     }
 }

@@ -12,6 +12,8 @@ use crate::closed_loop::{self, Data, Plan};
 use crate::etcd::Etcd;
 use crate::floor::Echoes;
 use crate::moments::{self, Served};
+use crate::open_loop::{self, Offer};
+use crate::reconnect::Crowd;
 use crate::redis::Redis;
 use crate::training::Training;
 use crate::usage::{Server, Usage};
@@ -49,6 +51,10 @@ enum Protocol {
 enum What {
     /// Keep requests in flight, and measure throughput and latency
     Run(Plan),
+    /// Write at a fixed rate with a deadline of 5 s, renew a lease, and count what succeeds
+    Offer(Offer),
+    /// Enable users in a new raftd cluster with TLS, and let many clients log in at once
+    Reconnect(Crowd),
     /// Write every key once
     Fill {
         #[command(flatten)]
@@ -125,6 +131,8 @@ async fn run(Arguments { what, protocol, endpoints, servers }: Arguments) -> Res
 async fn execute<T: Target>(what: What, endpoints: &[String], servers: &[Server]) -> Result<Value> {
     Ok(match what {
         What::Run(plan) => json!(closed_loop::run::<T>(endpoints, plan, servers).await?),
+        What::Offer(offer) => json!(open_loop::run::<T>(endpoints, offer).await?),
+        What::Reconnect(crowd) => json!(crowd.run(endpoints).await?),
         What::Fill { data, at_once } => closed_loop::fill::<T>(endpoints, data, at_once).await?.into(),
         What::Leader => json!({ "leader": moments::until_elected::<T>(endpoints).await? }),
         What::Gap { window_ms } => json!(moments::longest_gap::<T>(endpoints, Duration::from_millis(window_ms)).await?),

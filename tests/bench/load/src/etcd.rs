@@ -7,15 +7,16 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use bytes::Bytes;
 use etcd_api::{
-    Client, CompactionRequest, Compare, DeleteRangeRequest, DeleteRangeResponse, Empty, Method, PutRequest,
-    PutResponse, RangeRequest, RangeResponse, RequestOp, Responses, SnapshotResponse, StatusResponse, TxnRequest,
-    TxnResponse, WatchCreateRequest, WatchRequest, WatchResponse, compare_result, compare_target,
+    Client, Code, CompactionRequest, Compare, DeleteRangeRequest, DeleteRangeResponse, Empty, LeaseGrantRequest,
+    LeaseId, LeaseResponse, Method, PutRequest, PutResponse, RangeRequest, RangeResponse, RequestOp, Responses,
+    SnapshotResponse, Status, StatusResponse, TxnRequest, TxnResponse, WatchCreateRequest, WatchRequest, WatchResponse,
+    compare_result, compare_target,
 };
 use tokio::net::TcpStream;
 use tokio::sync::{Mutex, mpsc};
 use tokio::time::{sleep, timeout};
 
-use crate::{Read, Target};
+use crate::{Read, Renewal, Target};
 
 /// How long [`Target::put_with_retries`] waits for one node before it tries the next.
 const NODE_LIMIT: Duration = Duration::from_millis(100);
@@ -102,6 +103,26 @@ impl Target for Etcd {
     async fn put_watched_elsewhere(&self, value: Bytes) -> Result<()> {
         let endpoint = self.endpoints.get(1).context("this load needs two endpoints")?;
         self.put_until_events(value, endpoint, 1, 1).await
+    }
+
+    fn is_refusal(error: &anyhow::Error) -> bool {
+        error.downcast_ref::<Status>().is_some_and(|status| status.code == Code::ResourceExhausted)
+    }
+
+    async fn grant_lease(&self, ttl: Duration) -> Result<u64> {
+        let request = LeaseGrantRequest { ttl: ttl.as_secs().try_into()?, id: 0 };
+        let lease: LeaseResponse = self.first.call(Method::LeaseGrant, &request).await?;
+        Ok(lease.id.cast_unsigned())
+    }
+
+    async fn renew_lease(&self, id: u64) -> Result<Renewal> {
+        let lease: LeaseResponse = self.first.call(Method::LeaseKeepAlive, &LeaseId { id: id.cast_signed() }).await?;
+        Ok(if lease.ttl > 0 { Renewal::Renewed } else { Renewal::Expired })
+    }
+
+    async fn term(&self) -> Result<u64> {
+        let status: StatusResponse = self.first.call(Method::Status, &Empty {}).await?;
+        Ok(status.raft_term)
     }
 
     async fn get(&self, key: Bytes, read: Read) -> Result<Option<Bytes>> {

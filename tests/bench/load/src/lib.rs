@@ -6,6 +6,8 @@
 //! |---|---|
 //! | `command` | the command line |
 //! | `closed_loop` | measures throughput and latency with a fixed number of requests in flight |
+//! | `open_loop` | measures what becomes of writes that are sent at a fixed rate |
+//! | `reconnect` | measures many clients that log in at once |
 //! | `usage` | reads the CPU time, disk writes and memory of the servers |
 //! | `snapshots` | counts a server's snapshots, so that a window can span whole cycles |
 //! | `moments` | measures single events: a failover, a restart, a backup |
@@ -19,7 +21,9 @@ mod command;
 mod etcd;
 pub mod floor;
 mod moments;
+mod open_loop;
 mod raftd;
+mod reconnect;
 mod redis;
 mod snapshots;
 mod training;
@@ -27,6 +31,7 @@ mod usage;
 pub mod writers;
 
 use std::future::Future;
+use std::time::Duration;
 
 use anyhow::{Result, bail};
 use bytes::Bytes;
@@ -35,6 +40,29 @@ pub use command::{load, main};
 pub use raftd::Raftd;
 pub use training::Training;
 pub use writers::Writers;
+
+/// How long [`Target::put_with_deadline`] waits.
+pub const DEADLINE: Duration = Duration::from_secs(5);
+
+/// What a client knows of its write.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Outcome {
+    /// It was acknowledged.
+    Applied,
+    /// It has failed, and is certainly not applied.
+    Refused,
+    /// It has failed, but may be applied.
+    Unknown,
+}
+
+/// The answer to the renewal of a lease.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Renewal {
+    /// The lease has its full TTL again.
+    Renewed,
+    /// The lease is gone.
+    Expired,
+}
 
 /// The consistency of a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -82,6 +110,37 @@ pub trait Target: Clone + Send + Sync + 'static {
     /// Writes a key eight times in a transaction, and waits for the reply to each command.
     fn put_in_multi(&self, _key: Bytes, _value: Bytes) -> impl Future<Output = Result<()>> + Send {
         async { bail!("this load needs --protocol redis") }
+    }
+
+    /// Writes a key, and gives up after [`DEADLINE`].
+    fn put_with_deadline(&self, key: Bytes, value: Bytes) -> impl Future<Output = Outcome> + Send {
+        async {
+            match tokio::time::timeout(DEADLINE, self.put(key, value)).await {
+                Ok(Ok(())) => Outcome::Applied,
+                Ok(Err(error)) if Self::is_refusal(&error) => Outcome::Refused,
+                Ok(Err(_)) | Err(_) => Outcome::Unknown,
+            }
+        }
+    }
+
+    /// Whether an error of [`Target::put`] says that the write is not applied.
+    fn is_refusal(_error: &anyhow::Error) -> bool {
+        false
+    }
+
+    /// Grants a lease, and returns its ID.
+    fn grant_lease(&self, _ttl: Duration) -> impl Future<Output = Result<u64>> + Send {
+        async { bail!("this load needs --protocol native or etcd") }
+    }
+
+    /// Renews a lease.
+    fn renew_lease(&self, _id: u64) -> impl Future<Output = Result<Renewal>> + Send {
+        async { bail!("this load needs --protocol native or etcd") }
+    }
+
+    /// The current term.
+    fn term(&self) -> impl Future<Output = Result<u64>> + Send {
+        async { bail!("this load needs --protocol native or etcd") }
     }
 
     /// Reads a key.
