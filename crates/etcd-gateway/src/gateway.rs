@@ -177,6 +177,7 @@ impl Gateway {
                 identity(request, caller, &self.node)?
             },
             view: self.node.view().await?,
+            timeout: crate::deadline::timeout_of(request),
             node: Arc::clone(&self.node),
             caller: Arc::clone(caller),
             account: Arc::clone(account),

@@ -25,6 +25,7 @@
 //! | `meter` | when a call counts in the metrics |
 //! | `snapshot` | how the state becomes a snapshot of etcd, and the reverse |
 
+mod deadline;
 mod gateway;
 mod memory;
 mod meter;

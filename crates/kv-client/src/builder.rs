@@ -125,6 +125,7 @@ impl ClientBuilder {
             origin: None,
             outlasts_transfers: false,
             first_attempt_limit: None,
+            caller_timeout: Duration::MAX,
         })
     }
 }

@@ -39,6 +39,8 @@ pub struct Client {
     pub(crate) outlasts_transfers: bool,
     /// How long the first server of a call may be silent, if the caller has less time than the timeout.
     pub(crate) first_attempt_limit: Option<Duration>,
+    /// How long the client of another protocol waits for which this one acts.
+    pub(crate) caller_timeout: Duration,
 }
 
 /// What the clones of a client share.
@@ -61,6 +63,13 @@ impl Client {
     #[must_use]
     pub fn on_behalf_of(self, origin: Option<SocketAddr>) -> Self {
         Self { origin, ..self }
+    }
+
+    /// The same client, with this timeout if that is shorter. For a gateway whose caller has a deadline.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn within(self, caller_timeout: Duration) -> Self {
+        Self { caller_timeout, ..self }
     }
 
     /// The same client, whose timeout measures silence: it does not give up a large request or response that still moves over a
@@ -89,7 +98,8 @@ impl Client {
     pub(crate) fn deadline(&self) -> Instant {
         // A timeout beyond the clock's range is as good as one of a year.
         let now = now();
-        now.checked_add(self.shared.state.config.timeout).unwrap_or(now + Duration::from_secs(31_536_000))
+        let timeout = self.shared.state.config.timeout.min(self.caller_timeout);
+        now.checked_add(timeout).unwrap_or(now + Duration::from_secs(31_536_000))
     }
 
     /// The time that a write gets beside the timeout. No client sees it move between the nodes, so that cannot be measured.
@@ -109,7 +119,9 @@ impl Client {
         let Shared { state, pool, .. } = &*self.shared;
         let deadline = deadline + self.replication_time(&request);
         let has_password = request.has_password();
-        let is_lengthy = request.is_lengthy();
+        // The renewal of a lock cannot wait for a server that is alive but stuck.
+        let is_lengthy = request.is_lengthy() && self.first_attempt_limit.is_none();
+        let is_sheddable = request.is_sheddable();
         let mut call = Call::new(request, deadline);
         Box::pin(async move {
             let mut connection: Option<Arc<Connection>> = None;
@@ -147,10 +159,10 @@ impl Client {
                     }
                     Action::Send { ref body, ref payload, until, deadline } => {
                         let connection = connection.as_ref().expect("a call connects before it sends");
-                        // The nodes may need longer than an attempt to replicate a large write, and a retry would double that.
+                        // A large request may need longer than an attempt, and a retry would double that.
                         let is_lengthy = is_lengthy || payload.len() > LARGE_BYTES;
                         let until = first_attempt_limit.take().map_or(until, |limit| until.min(at + limit));
-                        let limits = Limits { is_lengthy, ..Limits::new(until.into(), deadline.into()) };
+                        let limits = Limits { is_lengthy, is_sheddable, ..Limits::new(until.into(), deadline.into()) };
                         let sent = self.send(connection, body, payload, limits).await;
                         at = now();
                         match sent {

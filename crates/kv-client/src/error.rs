@@ -192,6 +192,9 @@ pub enum ConnectionError {
     /// It was never sent: the connection is closed, or has no room.
     #[error("the connection accepts no more requests")]
     NotSent,
+    /// It was never sent, because the server completes the earlier writes too slowly.
+    #[error("too many pending writes; retry later")]
+    Busy,
     /// The connection broke while the request was in flight.
     #[error("{0}")]
     Lost(String),

@@ -31,7 +31,7 @@
 //! - **Writes are applied exactly once.** A retry sends the same bytes within the same session, and the store deduplicates
 //!   it. If an error leaves open whether a write was applied, [`Error::maybe_applied`] says so.
 //! - **Memory is bounded.** At most [`MAX_IN_FLIGHT`] requests are in flight on a connection. Further requests wait, until
-//!   their deadline.
+//!   their deadline. A write waits for half of its timeout, and then fails as overloaded.
 //!
 //! # Modules
 //! Each module uses only those below it.

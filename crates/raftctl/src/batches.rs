@@ -4,6 +4,8 @@ use bytes::Bytes;
 use kv_client::{Client, Compare, Error, ErrorKind, Op, OpResponse, OpResult, Put, Txn};
 use kv_store::ops::MAX_OP_PARTS;
 
+use crate::overload;
+
 /// The most operations in one transaction.
 pub(crate) const MAX_OPS: usize = 10_000;
 /// The most bytes of keys and values in one transaction, unless one operation has more.
@@ -53,7 +55,7 @@ impl<'a> Batches<'a> {
         let mut revision = None;
         for txn in [trial, write].map(Op::Txn) {
             let needs_level_4 = txn.part_count() > MAX_OP_PARTS;
-            let response = match self.client.execute(txn).await {
+            let response = match overload::outlast(|| self.client.execute(txn.clone())).await {
                 Ok(response) => response,
                 // A user may have rights to these keys, but not to those between them.
                 Err(error) if error.is_denied() || is_too_large(&error, needs_level_4) => return Ok(false),
@@ -75,7 +77,7 @@ impl<'a> Batches<'a> {
             let count = self.waiting.len().min(self.max_ops);
             let txn = Op::Txn(Txn::default().then(self.waiting.iter().take(count).cloned()));
             let needs_level_4 = txn.part_count() > MAX_OP_PARTS;
-            match self.client.execute(txn).await {
+            match overload::outlast(|| self.client.execute(txn.clone())).await {
                 Ok(response) => self.done.add(self.waiting.drain(..count), &response),
                 Err(error) if count > 1 && is_too_large(&error, needs_level_4) => self.max_ops = count / 2,
                 Err(error) => return Err(error),

@@ -29,6 +29,7 @@ mod extra;
 mod feed;
 pub mod flags;
 pub mod output;
+mod overload;
 mod part_file;
 mod password;
 mod platform;

@@ -33,6 +33,8 @@ pub(crate) struct Call {
     pub(crate) caller: Arc<Caller>,
     pub(crate) identity: Identity,
     pub(crate) account: Arc<Account>,
+    /// How long its client waits. The node refuses a write that cannot finish by then.
+    pub(crate) timeout: Duration,
 }
 
 /// A response whose long reads are still to be sent.
@@ -61,7 +63,7 @@ impl Call {
 
     /// The client for keys and leases. An empty store first moves to revision 1, since etcd's clients take 0 for none.
     async fn client(&self) -> Result<Client, Status> {
-        let client = self.node.shared_client(&self.identity)?.on_behalf_of(self.caller.address);
+        let client = self.node.shared_client(&self.identity)?.on_behalf_of(self.caller.address).within(self.timeout);
         if self.view.revision == Revision(0) && self.node.view().await?.revision == Revision(0) {
             Box::pin(client.execute(Op::Txn(Txn::default()))).await.map_err(|error| self.failure(error))?;
         }

@@ -159,6 +159,9 @@ impl Attempts {
     /// The connection to the server at `address` brought no response.
     pub(crate) fn no_response(&mut self, address: &str, why: &ConnectionError) -> Next {
         self.was_reached = true;
+        if *why == ConnectionError::Busy {
+            return Next::Failed(Error::new(ErrorKind::Overloaded, why.to_string()).in_doubt(self.was_in_doubt));
+        }
         if *why == ConnectionError::NotSent {
             self.in_doubt = self.was_in_doubt;
         }

@@ -97,9 +97,14 @@ impl CallRequest {
         matches!(self, Self::ChangeAuth(auth) if auth.change.password().is_some())
     }
 
-    /// Whether the nodes need many round trips for it, and a retry would only find it in progress.
+    /// Whether a server that is alive gets all of its time, because a retry would only find it in progress.
     pub const fn is_lengthy(&self) -> bool {
-        matches!(self, Self::TransferLeadership { .. } | Self::ChangeMembers { .. })
+        self.is_change()
+    }
+
+    /// Whether it is one of the writes that can fill a connection under overload. A renewal must not wait behind those.
+    pub(crate) const fn is_sheddable(&self) -> bool {
+        matches!(self, Self::Write(write) if !matches!(write.content, WriteForm::Command(Command::KeepAlive { .. })))
     }
 
     /// About how many bytes a write has; 0 for other requests.

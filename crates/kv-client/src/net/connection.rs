@@ -14,7 +14,7 @@ use bytes::{Bytes, BytesMut};
 use kv_store::api::{RequestBody, RequestError, Response};
 use raft_net::{Frame, FrameCodec, Socket, Stream, StreamConnection};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
-use tokio::sync::{Mutex, Semaphore, mpsc, oneshot};
+use tokio::sync::{Mutex, Semaphore, SemaphorePermit, mpsc, oneshot};
 use tokio::time::{Instant, MissedTickBehavior, interval_at, timeout_at};
 use tokio_util::codec::Decoder;
 
@@ -32,6 +32,9 @@ pub(crate) const LARGE_BYTES: usize = 16 << 10;
 /// The round trips that a request may need if the nodes are as far from each other as from the client: to a follower, from there
 /// to the leader, and from there to a majority.
 const REQUEST_ROUND_TRIPS: u32 = 3;
+
+/// The room that writes leave on a connection for renewals, reads and probes.
+const RESERVED_SLOTS: usize = 32;
 
 /// What a connection is for. Requests do not share one with watches: their responses would wait behind the events.
 #[derive(Debug)]
@@ -52,6 +55,8 @@ pub(crate) struct Connection {
     overhead_bytes: Arc<AtomicU64>,
     /// One permit per request in flight.
     slots: Semaphore,
+    /// A sheddable write needs one of these too.
+    write_slots: Semaphore,
     in_flight: Arc<InFlight>,
     tasks: [tokio::task::AbortHandle; 2],
     /// Whether it is encrypted or stays on this machine, so that it may carry a password.
@@ -79,9 +84,21 @@ impl Connection {
             tokio::spawn(write_requests(writing, socket.clone(), Arc::clone(&overhead_bytes), Arc::clone(&in_flight)));
         let tasks = [reader.abort_handle(), writer.abort_handle()];
         let slots = Semaphore::new(MAX_IN_FLIGHT);
+        let write_slots = Semaphore::new(MAX_IN_FLIGHT - RESERVED_SLOTS);
         let is_confidential = socket.peer_address().is_some_and(|address| address.ip().to_canonical().is_loopback());
         let (logins, last_denial) = Default::default();
-        Self { socket, round_trip, overhead_bytes, slots, in_flight, tasks, is_confidential, logins, last_denial }
+        Self {
+            socket,
+            round_trip,
+            overhead_bytes,
+            slots,
+            write_slots,
+            in_flight,
+            tasks,
+            is_confidential,
+            logins,
+            last_denial,
+        }
     }
 
     /// The time that a request needs for this distance alone.
@@ -94,15 +111,21 @@ impl Connection {
         !self.in_flight.is_closed()
     }
 
-    /// Sends a request and waits for its response with its payload. Mostly only the last of the three waits takes any time, and
+    /// Sends a request and waits for its response with its payload. Mostly only the last of the waits takes any time, and
     /// needs a timer.
     pub(crate) async fn request_with_payload(
         &self,
         body: &RequestBody,
         payload: &Bytes,
         origin: Option<&SocketAddr>,
-        limits: Limits,
+        mut limits: Limits,
     ) -> Result<(Response, Bytes), ConnectionError> {
+        let _write_slot = match limits.is_sheddable.then(|| self.write_slots.try_acquire()) {
+            Some(Ok(slot)) => Some(slot),
+            Some(Err(_)) => Some(Box::pin(self.wait_for_write_slot(&mut limits)).await?),
+            None => None,
+        };
+
         let until = limits.until;
         let _slot = match self.slots.try_acquire() {
             Ok(slot) => slot,
@@ -120,6 +143,29 @@ impl Connection {
             (frame.size_bytes() > LARGE_BYTES).then_some(end)
         };
         self.wait_for(&mut receiver, upload_end, limits).await
+    }
+
+    /// Waits while the server is alive, but for half of the time at most: with less, the write would only end in doubt.
+    async fn wait_for_write_slot(&self, limits: &mut Limits) -> Result<SemaphorePermit<'_>, ConnectionError> {
+        let began = Instant::now();
+        let halfway = began + limits.deadline.saturating_duration_since(began) / 2;
+        let mut wait = Wait::new(Limits::new(limits.until, limits.deadline), began, self.traffic(None));
+        let mut slot = std::pin::pin!(self.write_slots.acquire());
+
+        loop {
+            if let Ok(slot) = timeout_at(wait.next_check(Instant::now()).min(halfway), &mut slot).await {
+                *limits = limits.extended(began.elapsed());
+                return slot.map_err(|_| ConnectionError::NotSent);
+            }
+
+            let now = Instant::now();
+            if wait.is_over(now, self.traffic(None)) {
+                return Err(ConnectionError::NotSent);
+            }
+            if now >= halfway {
+                return Err(ConnectionError::Busy);
+            }
+        }
     }
 
     /// Sends a small request at once, behind those that were sent before; `None` if the connection has no room for it.
@@ -145,7 +191,7 @@ impl Connection {
                 self.close_if_cut(wait.patience);
                 return Err(ConnectionError::Silent);
             }
-            if limits.is_lengthy {
+            if limits.is_lengthy && wait.is_silent(now) {
                 self.in_flight.probe();
             }
         }

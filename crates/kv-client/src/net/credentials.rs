@@ -281,7 +281,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_full_queue_of_passwords_is_not_asked_again_at_once() {
+    async fn a_full_queue_of_passwords_is_a_reason_to_try_another_node() {
         let (connection, mut server) = connect().await;
         let credentials = Credentials::new("app", Password::new("pw").unwrap());
         let full = unsent(RequestErrorKind::Overloaded, "full".to_owned());
@@ -291,7 +291,6 @@ mod tests {
         let (verdict, ()) = tokio::join!(credentials.log_in(&connection, 0, begun + PATIENCE), refusing);
 
         assert_eq!(verdict, Err(not_in_time(full)));
-        assert!(begun.elapsed() >= FULL_QUEUE_PAUSE);
     }
 
     /// The server responds to nothing, so the denial is the client's own.

@@ -19,13 +19,15 @@ pub(crate) struct Limits {
     /// Whether the server has until the deadline, as long as it responds to probes. Otherwise it has until `until`. This is
     /// for requests that a retry would only slow down.
     pub(crate) is_lengthy: bool,
+    /// Whether it leaves some room on its connection to other requests, and is refused if it waits too long for its own.
+    pub(crate) is_sheddable: bool,
     /// Whether the deadline moves while data does.
     pub(crate) outlasts_transfers: bool,
 }
 
 impl Limits {
     pub(crate) const fn new(until: Instant, deadline: Instant) -> Self {
-        Self { until, deadline, is_lengthy: false, outlasts_transfers: false }
+        Self { until, deadline, is_lengthy: false, is_sheddable: false, outlasts_transfers: false }
     }
 
     /// Those of a request that is not retried.
@@ -65,6 +67,11 @@ impl Wait {
 
     pub(crate) fn next_check(&self, now: Instant) -> Instant {
         (now + self.patience / 4).min(self.moved_at + self.patience).min(self.deadline)
+    }
+
+    /// Whether nothing has moved since the check before the one at `now`.
+    pub(crate) fn is_silent(&self, now: Instant) -> bool {
+        self.moved_at < now
     }
 
     pub(crate) fn is_over(&mut self, now: Instant, traffic: Traffic) -> bool {

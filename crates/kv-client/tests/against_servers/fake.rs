@@ -32,8 +32,10 @@ pub(crate) enum Reaction {
     ApplyAndHangUp,
     /// Carries it out and never answers.
     ApplyAndBeSilent,
-    /// Never answers.
+    /// Never answers, and ignores probes until the next request.
     BeSilent,
+    /// Never answers, but is alive.
+    BeBusy,
     /// Says that it cannot; it did nothing.
     Fail(RequestErrorKind),
     /// Lets cluster time pass, then does what it should.
@@ -235,6 +237,7 @@ async fn serve(stream: TcpStream, shared: Arc<Shared>) {
     let (mut socket, mut buffer) = (parts.io, parts.read_buf);
     let mut codec = FrameCodec::new(MAX_FRAME_BYTES);
     let mut held: Vec<Frame> = Vec::new();
+    let mut is_paused = false;
     loop {
         let frame = match codec.decode(&mut buffer).unwrap() {
             Some(frame) => frame,
@@ -243,6 +246,9 @@ async fn serve(stream: TcpStream, shared: Arc<Shared>) {
         };
         let request: Request = postcard::from_bytes(&frame.header).unwrap();
         if request.body == kv_store::protocol::disguise::PROBE {
+            if is_paused {
+                continue;
+            }
             let mut out = BytesMut::new();
             let response = Response { id: request.id, leader: None, body: Ok(ResponseBody::Unwatched) };
             codec.encode(frame_of(&response), &mut out).unwrap();
@@ -251,6 +257,7 @@ async fn serve(stream: TcpStream, shared: Arc<Shared>) {
         }
         *shared.latest_timeout.lock().unwrap() = Duration::from_millis(request.timeout_ms.into());
         let reaction = shared.script.lock().unwrap().pop_front().unwrap_or(Reaction::Answer);
+        is_paused = matches!(reaction, Reaction::ApplyAndBeSilent | Reaction::BeSilent);
         let mut out = BytesMut::new();
         match reaction {
             Reaction::ApplyAndHangUp => {
@@ -258,7 +265,7 @@ async fn serve(stream: TcpStream, shared: Arc<Shared>) {
                 return;
             }
             Reaction::ApplyAndBeSilent => drop(shared.respond(request, &frame.payload)),
-            Reaction::BeSilent => shared.requests.lock().unwrap().push(request.body),
+            Reaction::BeSilent | Reaction::BeBusy => shared.requests.lock().unwrap().push(request.body),
             Reaction::Babble => out.extend_from_slice(&[0xFF; 64]),
             Reaction::AnswerAfterNext => held.push(shared.respond(request, &frame.payload)),
             Reaction::Fail(kind) => {

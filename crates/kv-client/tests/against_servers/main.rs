@@ -9,6 +9,7 @@ mod exactly_once;
 mod fake;
 mod large_values;
 mod operations;
+mod overload;
 mod reaching;
 mod transactions;
 mod watches;

@@ -13,6 +13,7 @@ use kv_store::protocol::{Import, ImportedLease, ImportedValue};
 
 use super::error::ImportError;
 use super::tally::SharedTally;
+use crate::overload::outlast;
 use crate::words::printable;
 
 /// A write or a deletion in a revision of etcd.
@@ -89,7 +90,7 @@ impl<'a> Target<'a> {
 
     /// Moves the store above this revision of etcd, if the cluster and the user's rights allow that.
     pub(super) async fn continue_above(&mut self, revision: i64) -> Result<(), ImportError> {
-        match self.client.import(above(revision)).await {
+        match outlast(|| self.client.import(above(revision))).await {
             Ok(reached) => {
                 self.tally.change(|tally| (tally.imported.revision, tally.imported.is_exact) = (reached.0, true))
             }
@@ -102,7 +103,7 @@ impl<'a> Target<'a> {
     }
 
     pub(super) async fn set_leases(&self, leases: BTreeMap<LeaseId, ImportedLease>) -> Result<(), ImportError> {
-        self.client.import(Import { leases, ..Import::default() }).await?;
+        outlast(|| self.client.import(Import { leases: leases.clone(), ..Import::default() })).await?;
         Ok(())
     }
 
@@ -143,7 +144,7 @@ impl<'a> Target<'a> {
 
     pub(super) async fn delete(&self, keys: Keys) -> Result<(), ImportError> {
         self.tally.change(|tally| tally.has_written = true);
-        let deleted = self.client.delete_keys(keys).await?;
+        let deleted = outlast(|| self.client.delete_keys(keys.clone())).await?;
         self.tally.change(|tally| tally.imported.revision = deleted.revision.0);
         Ok(())
     }
@@ -156,7 +157,7 @@ impl<'a> Target<'a> {
         while let Some(batch) = left.pop() {
             let Some(first) = batch.first() else { continue };
             self.tally.change(|tally| tally.has_written = true);
-            match self.write(batch).await {
+            match outlast(|| self.write(batch)).await {
                 Ok(revision) => self.tally.change(|tally| tally.imported.revision = revision.0),
                 Err(error) if error.kind() != ErrorKind::TooLarge => return Err(error.into()),
                 Err(error) if batch.len() == 1 => return Err(first.too_large(&error)),

@@ -1,0 +1,45 @@
+//! A server that is alive, but completes no writes.
+
+use std::time::Duration;
+
+use kv_client::{Client, ErrorKind, MAX_IN_FLIGHT};
+use tokio::task::JoinSet;
+
+use crate::fake::{Cluster, Reaction, patient};
+
+#[tokio::test]
+async fn a_write_gives_its_server_all_of_its_time_and_no_more() {
+    let server = Cluster::new(1).server(1).await;
+    let client = patient([server.address.as_str()]);
+
+    server.script([Reaction::Needs(Duration::from_secs(10))]);
+    client.set("k", "v").await.unwrap();
+    assert_eq!(server.requests(), 1);
+
+    client.within(Duration::from_secs(10)).set("k", "v").await.unwrap();
+    assert!(server.latest_timeout() <= Duration::from_secs(10));
+}
+
+#[tokio::test]
+async fn writes_that_fill_a_connection_leave_room_for_renewals_and_reads() {
+    let server = Cluster::new(1).server(1).await;
+    let client = Client::builder([server.address.as_str()]).timeout(Duration::from_secs(600)).build().unwrap();
+    let lease = client.grant_lease(Duration::from_secs(60)).await.unwrap().result.id;
+
+    let mut writes = JoinSet::new();
+    server.script(vec![Reaction::BeBusy; MAX_IN_FLIGHT - 32]);
+    for client in vec![client.clone(); 2 * MAX_IN_FLIGHT] {
+        writes.spawn(async move { client.set("k", "v").await });
+    }
+
+    let mut polls = tokio::time::interval(Duration::from_millis(5));
+    while server.left_of_script() > 0 {
+        polls.tick().await;
+    }
+
+    client.keep_alive(lease).await.unwrap();
+    client.get("k", kv_client::Consistency::Linearizable).await.unwrap();
+    let refused = client.within(Duration::from_secs(3)).set("k", "v").await.unwrap_err();
+    assert_eq!((refused.kind(), refused.maybe_applied()), (ErrorKind::Overloaded, false));
+    assert!(writes.try_join_next().is_none());
+}
