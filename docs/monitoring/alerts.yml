@@ -53,6 +53,13 @@ groups:
         annotations:
           summary: "More than 1 % of the requests to {{ $labels.instance }} fail. Check their outcomes."
 
+      - alert: RaftdOverloaded
+        expr: rate(raftd_server_proposals_shed_total[3m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} refuses writes that cannot finish in time. Reduce the load, or find the bottleneck."
+
       - alert: RaftdSlowRequests
         expr: histogram_quantile(0.99, rate(raftd_server_request_duration_seconds_bucket{operation=~"write|read",outcome="ok"}[5m])) > 0.25
         for: 10m
@@ -125,7 +132,7 @@ groups:
 
       # The excluded limits are reached in normal operation: their oldest contents make room, or their users wait.
       - alert: RaftdLimitAlmostReached
-        expr: raftd_limit_used{limit!~"history_bytes|recorded_events|voters|learners|backups|unapplied_keys|requests_in_flight|unsent_event_.*"} / raftd_limit > 0.8
+        expr: raftd_limit_used{limit!~"history_bytes|recorded_events|voters|learners|backups|requests_in_flight|unsent_event_.*"} / raftd_limit > 0.8
         for: 5m
         labels: {severity: warning}
         annotations:

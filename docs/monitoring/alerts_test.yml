@@ -271,3 +271,15 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: a, reason: refused}
             exp_annotations: {summary: "a keeps closing Redis connections (refused). Its log says why."}
+
+  # Node b refuses a part of one burst.
+  - interval: 1m
+    input_series:
+      - {series: 'raftd_server_proposals_shed_total{job="raftd",instance="a"}', values: '0+60x30'}
+      - {series: 'raftd_server_proposals_shed_total{job="raftd",instance="b"}', values: '0x8 500x20'}
+    alert_rule_test:
+      - alertname: RaftdOverloaded
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, instance: a}
+            exp_annotations: {summary: "a refuses writes that cannot finish in time. Reduce the load, or find the bottleneck."}

@@ -5,8 +5,10 @@ mod describe;
 mod restoring;
 
 use bytes::Bytes;
+use kv_store::protocol::{is_renewal, session_of_write};
 use kv_store::{FEATURE_LEVEL, KvStore, Limits, SnapshotCursor, Stamp};
 use raft_core::{ClusterTime, LogIndex};
+use raft_node::driver::{Class, Label};
 use raft_node::{FeatureLevels, RestoreError, StateMachine};
 use redis_state::layout::DATABASES;
 use redis_state::usage::KeyCounts;
@@ -178,9 +180,16 @@ impl StateMachine for KvMachine {
         self.store.expected_keys(command)
     }
 
-    /// Redis commands run ahead of the log, and no later read is answered before their changes are applied.
-    fn completes_accepted_work(command: &Bytes) -> bool {
-        matches!(redis_state::Entry::decode(command), Some(redis_state::Entry::Part(_)))
+    fn label(command: &Bytes) -> Label {
+        if let Some(session) = session_of_write(command) {
+            let class = if is_renewal(command) { Class::Urgent } else { Class::Ordinary };
+            return Label { session: session.client.0, sequence: Some(session.sequence), class };
+        }
+
+        // Redis commands run ahead of the log, and no later read is answered before their changes are applied. What is left
+        // comes from an operator or from the cluster itself.
+        let is_of_redis_clients = matches!(redis_state::Entry::decode(command), Some(redis_state::Entry::Part(_)));
+        Label { class: if is_of_redis_clients { Class::Accepted } else { Class::Urgent }, ..Label::default() }
     }
 
     fn describe_command(command: &Bytes) -> raft_view::Command {

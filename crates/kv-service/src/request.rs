@@ -1,13 +1,14 @@
 //! Client requests that the node is working on.
 
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use bytes::Bytes;
 use kv_store::auth::{Identity, Right};
-use kv_store::protocol::{AnnexListing, AnyRead, ApiCall, BackupLabel, LogRequest, PinId, UserCall};
+use kv_store::protocol::{AnnexListing, AnyRead, ApiCall, BackupLabel, LogRequest, PinId, UserCall, session_of_write};
 use kv_store::{ReadOptions, Revision};
-use raft_core::Instant;
+use raft_core::{ClusterTime, Instant};
 use raft_node::ConnectionId;
 
 use crate::audit::Audit;
@@ -80,6 +81,22 @@ impl ClientRequest {
             audit: Audit::default(),
             waited: Waited::default(),
         }
+    }
+
+    /// Tells the clients of a gateway apart, which share its session.
+    pub(crate) fn origin_number(&self) -> u64 {
+        self.origin.map_or(0, |origin| BuildHasherDefault::<DefaultHasher>::new().hash_one(origin))
+    }
+
+    /// Whether this is a write that has used up much of its attempt, and whose client has time for a longer one. Clients up to
+    /// release 0.1.4 give their first attempt only a quarter of their timeout.
+    pub(crate) fn has_longer_attempt(&self, now: Instant, time: ClusterTime) -> bool {
+        let Some(PendingRead::Write(envelope)) = &self.read else { return false };
+        let Some(session) = session_of_write(envelope) else { return false };
+
+        let attempt = self.deadline.since(self.receipt.at);
+        let left = Duration::from_nanos(session.deadline.0.saturating_sub(time.0));
+        now.since(self.receipt.at) > attempt / 3 && left > attempt
     }
 
     pub(crate) const fn arrival(&self) -> Arrival {

@@ -106,6 +106,12 @@ impl ClientService {
         if let (Failure::Timeout, Some(seen)) = (&failure, seen) {
             return Err(behind(seen, context.store()));
         }
+
+        // Its client gives up at `Overloaded`, but tries again after a timeout. The queue may only be a burst.
+        if failure == Failure::Overloaded && request.has_longer_attempt(context.now, context.node.cluster_time()) {
+            return Err(RequestError { kind: RequestErrorKind::Timeout, ..request_error(failure) });
+        }
+
         let unconfirmed = || RequestError { maybe_applied: false, ..request_error(failure) };
         match request.read.take() {
             Some(PendingRead::Users(wanted)) => {

@@ -160,8 +160,10 @@ impl ClientService {
             self.pins.pin(id, past, context.now, context.store());
             request.pin = Some(id);
         }
+
         let deadline = request.deadline;
-        context.node.propose(Waiting::Client(request), entry, deadline);
+        let origin = request.origin_number();
+        context.node.propose_for(Waiting::Client(request), origin, entry, deadline);
         Ok(())
     }
 

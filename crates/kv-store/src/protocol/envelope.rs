@@ -237,6 +237,12 @@ pub(super) fn command_of(envelope: &[u8]) -> Option<&[u8]> {
     reader.rest.get(principal_bytes..)
 }
 
+/// The header of an envelope of either version; `None` for other bytes.
+pub(super) fn session_of(envelope: &[u8]) -> Option<SessionHeader> {
+    let [ENVELOPE_VERSION | WRITE_VERSION, rest @ ..] = envelope else { return None };
+    session(&mut Reader { rest })
+}
+
 fn session(reader: &mut Reader<'_>) -> Option<SessionHeader> {
     let client = ClientId(reader.array().map(u64::from_le_bytes)?);
     let birth = reader.array().map(u64::from_le_bytes)?;

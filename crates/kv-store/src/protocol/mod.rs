@@ -6,7 +6,7 @@
 //! | file | content |
 //! |---|---|
 //! | `call` | [`ApiCall`], a decoded request, with its right and its size limits |
-//! | `entry`, `entry_text`, `only_key` | [`LogEntry`], a decoded entry; its words; its key without the rest |
+//! | `entry`, `entry_text`, `peek` | [`LogEntry`], a decoded entry; its words; its key and session without the rest |
 //! | `any` | [`AnyWrite`] and [`AnyRead`], which are in those |
 //! | [`disguise`] | the requests that travel under the name of another one |
 //! | `response`, `reply` | responses and watch messages in each version; the store's reply to an entry |
@@ -26,8 +26,8 @@ mod entry_text;
 mod envelope;
 mod inquiry;
 mod log_copy;
-mod only_key;
 mod op_decoder;
+mod peek;
 mod read_request;
 mod reply;
 mod response;
@@ -48,7 +48,8 @@ pub use self::entry_text::EntryText;
 pub use self::envelope::{AnyEnvelope, ENVELOPE_VERSION, EnvelopeError, MAX_ENVELOPE_BYTES, Principal, SessionHeader};
 pub use self::inquiry::{ClientInfo, ClientList, Findings, Inquiry};
 pub use self::log_copy::{BackupLabel, CopiedEntry, EntryContent, EntryMark, FoundLog, LogPage, LogReply, LogRequest};
-pub(crate) use self::only_key::only_key;
+pub(crate) use self::peek::only_key;
+pub use self::peek::{is_renewal, session_of_write};
 pub use self::read_request::{OpRequest, WatchPush};
 pub use self::reply::Reply;
 pub use self::response::{ReadResponse, WatchFormat, WatchMessage};

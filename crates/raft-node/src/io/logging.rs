@@ -111,6 +111,7 @@ const fn is_warning(event: &NodeEvent) -> bool {
         | NodeEvent::StateLost { .. }
         | NodeEvent::GivesWay { .. }
         | NodeEvent::CannotServe(_)
+        | NodeEvent::Overloaded { .. }
         | NodeEvent::Unsound { .. }
         | NodeEvent::Diverged { .. }
         | NodeEvent::StatesDiffer { .. }
@@ -130,6 +131,7 @@ const fn is_warning(event: &NodeEvent) -> bool {
         | NodeEvent::PrefersLeader { .. }
         | NodeEvent::SnapshotTaken { .. }
         | NodeEvent::ServesAgain
+        | NodeEvent::OverloadOver { .. }
         | NodeEvent::Healed { .. }
         | NodeEvent::CatchingUp(_)
         | NodeEvent::CaughtUp { .. }

@@ -4,6 +4,7 @@
 pub(crate) mod committed;
 pub(crate) mod durable;
 pub(crate) mod feature_levels;
+pub(crate) mod label;
 pub(crate) mod small;
 pub(crate) mod typed;
 
@@ -14,6 +15,7 @@ use raft_core::{ClusterTime, LogIndex, LogPosition};
 
 use crate::machine::durable::machine::SharedMachine;
 use crate::machine::feature_levels::FeatureLevels;
+use crate::machine::label::Label;
 
 /// A deterministic state machine.
 ///
@@ -134,19 +136,18 @@ pub trait StateMachine: Send + Sized + 'static {
     fn raise_feature_level(&mut self, _level: u32) {}
 
     /// The expected cost of `command`, in the units of [`StateMachine::last_effort`]. Every replica has to apply what
-    /// is in the log. So the leader limits the cost of its unapplied commands, and answers
-    /// [`crate::Failure::Overloaded`] to those that would wait for seconds.
+    /// is in the log. So the leader measures how much cost it completes in a moment, and appends no more than that. It
+    /// answers [`crate::Failure::Overloaded`] to the commands that would wait beyond their timeout.
     ///
     /// Default: 1.
     fn expected_effort(&self, _command: &Bytes) -> usize {
         1
     }
 
-    /// Whether `command` completes work that the leader has accepted before. A full disk does not reject it, so its proposer
-    /// must stop accepting work then.
+    /// What admission must know of `command`.
     #[doc(hidden)]
-    fn completes_accepted_work(_command: &Bytes) -> bool {
-        false
+    fn label(_command: &Bytes) -> Label {
+        Label::default()
     }
 
     /// Whether its clusters can go back to version 0.1.0 of this crate while they are at feature level 0. Their log then has

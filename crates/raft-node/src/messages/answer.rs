@@ -97,7 +97,7 @@ pub enum Failure {
     /// Not done in time. A command may have been applied, or may be yet.
     #[error("not committed in time; check that a majority of the nodes is reachable")]
     Timeout,
-    /// Too many requests are pending. Nothing was done.
+    /// The request could not have finished in time, or too many are pending. Nothing was done.
     #[error("too many pending requests; retry later")]
     Overloaded,
     /// The command is larger than a log entry can be. Nothing was done.

@@ -232,6 +232,20 @@ pub enum NodeEvent {
     CannotServe(Trouble),
     /// That is over.
     ServesAgain,
+    /// Commands arrive faster than the cluster completes them, and this server has begun to refuse some.
+    #[non_exhaustive]
+    Overloaded {
+        /// How long the first of those has waited.
+        waited: Duration,
+    },
+    /// It has refused none for some seconds.
+    #[non_exhaustive]
+    OverloadOver {
+        /// The time from the first refusal to the last.
+        lasted: Duration,
+        /// Their number.
+        refused: u64,
+    },
 }
 
 /// How far a member has come that is behind its leader.
@@ -345,6 +359,15 @@ impl std::fmt::Display for NodeEvent {
             }
             Self::CannotServe(trouble) => write!(f, "cannot serve clients: {trouble}"),
             Self::ServesAgain => f.write_str("serving clients again"),
+            Self::Overloaded { waited } => write!(
+                f,
+                "overloaded: refusing the writes that cannot finish in time (the first waited {} ms); write less, or check \
+                 the disks and the links between the nodes",
+                waited.as_millis()
+            ),
+            Self::OverloadOver { lasted, refused } => {
+                write!(f, "no longer overloaded: refused {refused} writes in {} s", lasted.as_millis().div_ceil(1_000))
+            }
             Self::ForeignDisk { peer } => write!(f, "ignored {peer}: its disk ID is not the one in the configuration"),
         }
     }

@@ -30,6 +30,8 @@ pub struct Metrics {
     pub commit_stall: Option<Duration>,
     /// Why the node cannot serve its clients, if it cannot. For a health check.
     pub trouble: Option<Trouble>,
+    /// The commands that this node has refused as [`Overloaded`](crate::Failure::Overloaded).
+    pub commands_shed: u64,
     /// The entries that are known to be committed, and are not applied here.
     pub lag_entries: u64,
     /// Whether an entry of the current term is applied. Until then the node does not know its lag.

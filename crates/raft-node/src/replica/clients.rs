@@ -6,7 +6,7 @@ use bytes::Bytes;
 use raft_core::{Input, Instant, LogIndex, LogPosition, NodeId};
 
 use super::pending::{self, Kind, NEVER, PendingRequest, RequestId, Requester};
-use super::requests::Route;
+use super::requests::{QueuedCommand, Route, Ticket};
 use super::{MemberRequest, Replica, Request};
 use crate::machine::StateMachine;
 use crate::messages::answer::{Answer, Failure};
@@ -22,8 +22,11 @@ impl<M: StateMachine, W> Replica<M, W> {
         let client = Requester::Client(waiter);
 
         match request {
-            Request::Propose(command) => self.admit_command(client, Route::ToLeader, command, deadline),
-            Request::ProposeIn(term, command) => self.admit_command(client, Route::InTerm(term), command, deadline),
+            Request::Propose(command) => self.admit_command(client, 0, Route::ToLeader, command, deadline),
+            Request::ProposeFor { origin, command } => {
+                self.admit_command(client, origin, Route::ToLeader, command, deadline)
+            }
+            Request::ProposeIn(term, command) => self.admit_command(client, 0, Route::InTerm(term), command, deadline),
             Request::Read => self.admit_read(client, deadline),
             Request::ReadLocal { revision } => self.admit_local_read(client, revision, deadline),
 
@@ -50,12 +53,23 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
     }
 
-    pub(super) fn admit_command(&mut self, requester: Requester<W>, route: Route, command: Bytes, deadline: Instant) {
+    pub(super) fn admit_command(
+        &mut self,
+        requester: Requester<W>,
+        origin: u64,
+        route: Route,
+        command: Bytes,
+        deadline: Instant,
+    ) {
         let Some(request) = self.admit(Kind::Command, Some(&command), requester, deadline) else { return };
 
         // A follower forwards the command and leaves it to the leader to estimate its cost.
         let effort = if self.shared.is_leader() { self.machine.expected_effort(&command) } else { 0 };
-        self.requests.admit_command(&mut self.shared, request, command, effort, deadline, route);
+        let ticket = Ticket::new(request, M::label(&command), command.len(), effort);
+
+        let arrived = self.shared.now;
+        self.requests
+            .admit_command(&mut self.shared, QueuedCommand { ticket, command, origin, route, arrived, deadline });
     }
 
     fn admit_read(&mut self, client: Requester<W>, deadline: Instant) {
@@ -150,7 +164,10 @@ impl<M: StateMachine, W> Replica<M, W> {
                 self.shared.record(Observation::Answered { id: request.to_short_number(), answer: &answer });
             }
             if kind == Kind::Command {
-                self.health.note_answer(self.shared.now, timeout, &answer);
+                self.health.all_commands.note(self.shared.now, timeout, &answer);
+                if let Requester::Client(_) = requester {
+                    self.health.own_commands.note(self.shared.now, timeout, &answer);
+                }
             }
             self.reply(requester, answer);
         }
@@ -166,9 +183,10 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
     }
 
-    /// Answers the requests whose deadline has passed.
+    /// Answers the requests whose deadline has passed, and the commands that would miss theirs.
     pub(super) fn expire_requests(&mut self) {
         self.expire_at = self.shared.now.after(EXPIRY_INTERVAL);
+        self.requests.commands.shed_overdue(&mut self.shared);
         self.answer_requests();
 
         let overdue = self.pending.overdue(self.shared.now);
@@ -182,7 +200,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             }
             self.answer_requests();
             let pending = &self.pending;
-            self.requests.drop_answered(|request| pending.has(request));
+            self.requests.drop_answered(&mut self.shared, |request| pending.has(request));
         }
 
         self.membership.try_changes(&mut self.shared);
@@ -214,7 +232,7 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     /// Answers every pending request, as the server stops now.
     pub fn abandon_requests(&mut self) {
-        self.requests.commands.refuse_waiting(&mut self.shared, Failure::Stopping);
+        self.requests.commands.admission.refuse_waiting(&mut self.shared, Failure::Stopping);
         self.membership.refuse_waiting(&mut self.shared);
         self.answer_requests();
 

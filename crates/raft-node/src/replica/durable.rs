@@ -4,7 +4,8 @@
 //! like any others. After a restart it passes over the entries that the machine already has in the same way, without replies.
 //!
 //! Three rules keep the machine and the log together through a crash:
-//! 1. The machine gets only entries that are committed *and* synced here. So its state is never ahead of the log.
+//! 1. The machine gets only entries that are committed *and* synced here. So its state is never ahead of the log,
+//!    except while that is being repaired.
 //! 2. It syncs its state before a snapshot is written. So the log is never compacted beyond the state.
 //! 3. A leader's snapshot stays on disk until a later one exists. So an interrupted import is repeated.
 

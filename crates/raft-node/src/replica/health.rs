@@ -28,10 +28,18 @@ const LOG_INTERVAL: Duration = Duration::from_secs(60);
 
 #[derive(Debug, Default)]
 pub(super) struct Health {
-    failures: Option<Failures>,
+    /// A forwarded command can succeed long after its client has left, so it must not hide what happens to the others.
+    pub(super) own_commands: Outcomes,
+    pub(super) all_commands: Outcomes,
     /// During trouble: when it is logged next.
     log_at: Option<Instant>,
     is_logged: bool,
+}
+
+/// The recent answers to some commands.
+#[derive(Debug, Default)]
+pub(super) struct Outcomes {
+    failures: Option<Failures>,
 }
 
 /// The commands that have failed since the last success.
@@ -42,10 +50,12 @@ struct Failures {
     last: Failure,
 }
 
-impl Health {
-    /// Notes the answer to a command, whether its client is here or at a follower.
-    pub(super) fn note_answer(&mut self, now: Instant, timeout: Duration, answer: &Answer) {
-        let Answer::Failed(last) = *answer else { return self.forget_failures() };
+impl Outcomes {
+    pub(super) fn note(&mut self, now: Instant, timeout: Duration, answer: &Answer) {
+        let Answer::Failed(last) = *answer else {
+            self.failures = None;
+            return;
+        };
 
         // The others are mistakes of the client, or have a check of their own.
         let is_symptom =
@@ -54,15 +64,6 @@ impl Health {
             let first_at = self.recent_failures(now).map_or(now, |failures| failures.first_at);
             self.failures = Some(Failures { first_at, last_at: now, last });
         }
-    }
-
-    /// What has failed for lack of a leader says nothing about the one that is known now.
-    pub(super) fn handle_leader_known(&mut self) {
-        self.failures.take_if(|failures| failures.last == Failure::NoLeader);
-    }
-
-    const fn forget_failures(&mut self) {
-        self.failures = None;
     }
 
     fn recent_failures(&self, now: Instant) -> Option<Failures> {
@@ -74,6 +75,15 @@ impl Health {
 
         let lasted = last_at.since(first_at);
         (lasted >= MAX_FAILING).then_some(Trouble::CommandsFail(lasted, last))
+    }
+}
+
+impl Health {
+    /// What has failed for lack of a leader says nothing about the one that is known now.
+    pub(super) fn handle_leader_known(&mut self) {
+        for outcomes in [&mut self.own_commands, &mut self.all_commands] {
+            outcomes.failures.take_if(|failures| failures.last == Failure::NoLeader);
+        }
     }
 
     pub(super) fn log(&mut self, shared: &mut Shared, trouble: Option<Trouble>) {
@@ -101,7 +111,8 @@ impl<M: StateMachine, W> Replica<M, W> {
     /// Why this server cannot serve its clients, if it cannot.
     #[doc(hidden)]
     pub fn trouble(&self) -> Option<Trouble> {
-        let lag = self.shared.apply_lag.at(self.shared.now);
+        let now = self.shared.now;
+        let lag = self.shared.apply_lag.at(now);
 
         if self.is_restoring() {
             Some(Trouble::Restoring)
@@ -116,7 +127,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         } else if let Some(stall) = self.commit_stall() {
             Some(Trouble::NotCommitting(stall))
         } else {
-            self.health.failing(self.shared.now)
+            self.health.own_commands.failing(now).or(self.health.all_commands.failing(now))
         }
     }
 }

@@ -51,6 +51,8 @@ pub enum PeerEvent {
 pub enum Request {
     /// Applies a command, whichever server leads.
     Propose(Bytes),
+    /// The same for one of several clients that share a session, and take turns under overload.
+    ProposeFor { origin: u64, command: Bytes },
     /// Applies a command only if this server leads in this term.
     ProposeIn(Term, Bytes),
     /// Waits until a read of the state machine is linearizable (§6.4).

@@ -182,7 +182,7 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     /// When [`Replica::tick`] is next due.
     pub fn next_wakeup(&self) -> Instant {
-        if self.can_apply() || self.can_sweep() || self.requests.has_batch() {
+        if self.can_apply() || self.can_sweep() || self.requests.has_batch(&self.shared) {
             return IMMEDIATELY;
         }
 
@@ -273,11 +273,9 @@ impl<M: StateMachine, W> Replica<M, W> {
         let has_leader = self.shared.leader().is_some();
         self.shared.clock.advance(now, has_leader);
 
-        let disk_full = &self.disk_full;
-        self.requests.send_batches(&mut self.shared, M::completes_accepted_work, |shared| {
-            // A quarantined leader's commands are applied on other servers only, so it could never answer them.
-            disk_full.refusal(shared).or(shared.is_quarantined.then_some(Failure::NoLeader))
-        });
+        // A quarantined leader's commands are applied on other servers only, so it could never answer them.
+        let refusal = self.disk_full.refusal(&self.shared).or(self.shared.is_quarantined.then_some(Failure::NoLeader));
+        self.requests.send_batches(&mut self.shared, refusal);
         if std::mem::take(&mut self.is_lease_used) {
             self.shared.step(Input::LeaseUsed);
         }

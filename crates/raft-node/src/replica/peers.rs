@@ -92,7 +92,8 @@ impl<M: StateMachine, W> Replica<M, W> {
 
             PeerMessage::Forward { id, timeout_ms, command } => {
                 let deadline = shared.now.after(Duration::from_millis(timeout_ms.into()));
-                self.admit_command(Requester::Follower { id: from.id, forward: id }, Route::Here, command, deadline);
+                let follower = Requester::Follower { id: from.id, forward: id };
+                self.admit_command(follower, from.id.as_u64(), Route::Here, command, deadline);
             }
             PeerMessage::ForwardReply { id, outcome } => {
                 let answer = outcome.map_or_else(|refusal| Answer::Failed(refusal.into()), Answer::Applied);
@@ -157,7 +158,7 @@ impl<M: StateMachine, W> Replica<M, W> {
                     SendError::NotConnected => Failure::NoLeader,
                     SendError::Full => Failure::Overloaded,
                 };
-                self.requests.handle_forward_answered(&mut self.shared, to, *id, Answer::Failed(failure));
+                self.requests.fail_unsent(&mut self.shared, to, *id, failure);
             }
             // Short messages are repeated. A follower whose response is lost learns from the next link that the old one
             // broke.

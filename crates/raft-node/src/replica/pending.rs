@@ -13,6 +13,8 @@ use crate::messages::peer::PeerMessage;
 
 /// The maximum number of pending reads.
 pub(crate) const MAX_PENDING_READS: usize = 65_536;
+/// The maximum number of commands in progress.
+pub(super) const MAX_PENDING_COMMANDS: usize = 65_536;
 /// The deadline of a request without one.
 pub(crate) const NEVER: Instant = Instant(u64::MAX);
 
@@ -61,9 +63,8 @@ impl Kind {
     /// The maximum number of pending requests of this kind. Further ones are answered with `Overloaded`.
     const fn limit(self) -> usize {
         match self {
-            // Commands are limited by their cost instead, which counts until they are applied, even after their
-            // deadline (`Commands`).
-            Self::Command => usize::MAX,
+            // Admission has a lower limit. This one includes the retries that wait for another command.
+            Self::Command => 2 * MAX_PENDING_COMMANDS,
             Self::Read => MAX_PENDING_READS,
             Self::Transfer | Self::MemberChange | Self::StateCopy => 64,
         }

@@ -279,6 +279,10 @@ impl<M: StateMachine, W> Replica<M, W> {
         &self.shared.counters
     }
 
+    pub(crate) const fn commands_shed(&self) -> u64 {
+        self.requests.commands.admission.commands_shed()
+    }
+
     /// The limits of requests, log and membership, with their current use.
     pub(crate) fn limits(&self) -> Vec<Limit> {
         let (raft, config, counters) = (self.raft(), &self.shared.config.protocol, self.counters());
@@ -297,7 +301,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             Limit::new("snapshot_chunk_bytes", config.snapshot_chunk_bytes),
             Limit::new("log_bytes", config.max_log_bytes).with_use(raft.map_or(0, |raft| raft.log().size_bytes())),
         ];
-        limits.extend(self.requests.commands.limits());
+        limits.extend(self.requests.commands.admission.limits());
         limits
     }
 

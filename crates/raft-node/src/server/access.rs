@@ -207,6 +207,11 @@ impl<M: StateMachine, W> Access<'_, M, W> {
 
     // --- the log -------------------------------------------------------------------------------------------------
 
+    /// Like [`Access::propose`], for one of several clients that share a session.
+    pub fn propose_for(&mut self, waiter: W, origin: u64, command: Bytes, deadline: Instant) {
+        self.replica.handle_request(Waiter::Service(waiter), Request::ProposeFor { origin, command }, deadline);
+    }
+
     /// The log, once the cluster has formed.
     pub fn log(&self) -> Option<&Log> {
         self.replica.raft().map(Raft::log)

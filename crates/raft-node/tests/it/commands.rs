@@ -253,27 +253,33 @@ fn commands_beyond_the_size_limit_are_rejected() {
 }
 
 #[test]
-fn uncommitted_commands_count_towards_the_limit_after_their_timeout() {
+fn uncommitted_commands_count_towards_the_limits_after_their_timeout() {
     const LIMIT: usize = 65_536;
     let mut cluster = Cluster::formed(3, 1);
     let leader = cluster.leader();
+
     // All servers are alive, but the followers' disks are stalled: the leader stays, and commits nothing.
     cluster.stalled = followers(&cluster).into();
-    let requests: Vec<Request> =
-        (0..LIMIT).map(|_| cluster.propose_unflushed(leader, Duration::from_millis(10))).collect();
-    cluster.flush(leader);
+    for _ in 0..LIMIT {
+        cluster.propose_unflushed(leader, TIMEOUT / 5);
+    }
     let refused = cluster.propose(leader);
     assert_eq!(cluster.answer(refused), Some(&Answer::Failed(Failure::Overloaded)));
-    cluster.run_for(Duration::from_millis(200));
-    assert!(requests.iter().all(|&request| cluster.answer(request) == Some(&Answer::Failed(Failure::Timeout))));
-    assert_eq!(cluster.leader(), leader);
+    assert_eq!(cluster.program.outcomes.len(), 1);
+
+    cluster.run_for(TIMEOUT / 2);
+    let in_doubt =
+        cluster.program.outcomes.values().filter(|outcome| outcome.answer == Answer::Failed(Failure::Timeout));
+    let in_log = in_doubt.count() as u64;
+    assert!(cluster.program.waiting.is_empty() && in_log < 300);
+
     // No client is waiting any more, and still the log must not grow.
     let refused = cluster.propose(leader);
-    assert_eq!(cluster.answer(refused), Some(&Answer::Failed(Failure::Overloaded)));
+    assert_eq!(cluster.wait_for_answer(refused), Answer::Failed(Failure::Overloaded));
+
     cluster.heal();
-    cluster.run_for(Duration::from_secs(2));
     let taken = cluster.propose(leader);
-    assert_eq!(applied_at(&cluster.wait_for_answer(taken)), LIMIT as u64 + 1);
+    assert_eq!(applied_at(&cluster.wait_for_answer(taken)), in_log + 1);
 }
 
 #[test]

@@ -224,6 +224,11 @@ fn the_machine_gets_nothing_that_its_own_log_could_lose() {
 #[test]
 fn commands_that_wait_form_one_batch() {
     let (mut rig, leader, _) = formed();
+    // These show the leader that its log has room for all.
+    submit(&mut rig, leader, 10);
+    rig.run_for(Duration::from_millis(5));
+    rig.program.answers.clear();
+
     submit(&mut rig, leader, 500);
     let mut batches = 0;
     while rig.program.answers.len() < 500 {

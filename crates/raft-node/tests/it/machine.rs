@@ -4,6 +4,7 @@ use std::cell::RefCell;
 
 use bytes::Bytes;
 use raft_core::{ClusterTime, LogIndex};
+use raft_node::driver::{Class, Label};
 use raft_node::{FeatureLevels, RestoreError, StateMachine};
 
 /// A number that the state hash ignores and every restore rejects. It simulates a bit flip in the memory of a value.
@@ -37,6 +38,14 @@ pub(crate) fn command(number: u64) -> Bytes {
 /// Likewise, at a cost of `effort` for the state machine.
 pub(crate) fn costly_command(number: u64, effort: u64) -> Bytes {
     [number.to_le_bytes(), effort.to_le_bytes()].concat().into()
+}
+
+/// Likewise, in a session in which `number` is its sequence.
+pub(crate) fn labelled_command(number: u64, session: u8, class: Class, size_bytes: usize) -> Bytes {
+    let mut bytes = costly_command(number, 0).to_vec();
+    bytes.extend([b'L', session, class as u8]);
+    bytes.resize(size_bytes, 0);
+    bytes.into()
 }
 
 fn effort_in(command: &[u8]) -> usize {
@@ -82,6 +91,13 @@ impl StateMachine for List {
 
     fn expected_effort(&self, command: &Bytes) -> usize {
         effort_in(command)
+    }
+
+    fn label(command: &Bytes) -> Label {
+        let Some(&[b'L', session, class]) = command.get(16..19) else { return Label::default() };
+
+        let class = [Class::Ordinary, Class::Urgent, Class::Accepted][usize::from(class)];
+        Label { session: session.into(), sequence: command.first_chunk().copied().map(u64::from_le_bytes), class }
     }
 
     fn feature_levels(&self) -> FeatureLevels {

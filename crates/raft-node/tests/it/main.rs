@@ -3,6 +3,7 @@
 //! - `cluster`: the library's test cluster, with the requests of these tests. `trio`: three real nodes.
 //! - `machine`, `ledger`: the state machines of the tests, in memory and on disk.
 //! - `commands`, `reads`, `transfers`: each request is answered exactly once, and correctly.
+//! - `admission`, `serving`, `succession`: overload, and members that cannot answer. `slow_machines`: their cluster.
 //! - `random`: the same under hundreds of seeds of random faults.
 //! - `formation`, `membership`, `moved_members`: how a cluster forms, and how its members change (§4, rule 2).
 //! - `feature_level`: new features wait until all members support them (rule 14).
@@ -28,6 +29,7 @@ mod example_nondeterminism;
 #[path = "../../examples/redb_http/store.rs"]
 mod redb_store;
 
+mod admission;
 mod backup;
 mod cluster;
 mod commands;
@@ -55,10 +57,13 @@ mod recording;
 mod released_driver;
 mod replay;
 mod router;
+mod serving;
 mod slow_links;
+mod slow_machines;
 mod snapshot_ahead;
 mod snapshot_times;
 mod state_check;
+mod succession;
 mod test_cluster;
 mod transfers;
 mod traps;

@@ -75,6 +75,7 @@ fn replication(all: &mut Families, node: &NodeSample) {
     all.gauge("raftd_server_proposals_pending", "Writes in progress.").set(node.used("pending_writes"));
     all.counter("raftd_server_proposals_failed_total", "Writes rejected before they reached the log.")
         .set(counters.proposals_refused);
+    all.counter("raftd_server_proposals_shed_total", "Writes refused because of overload.").set(metrics.commands_shed);
     all.counter("raftd_server_proposals_forwarded_total", "Writes forwarded to the leader.")
         .set(counters.proposals_forwarded);
     all.gauge("raftd_server_lag_entries", "Entries known to be committed, and not applied here.")

@@ -3,4 +3,5 @@
 
 mod distance;
 mod narrow_link;
+mod overload;
 mod silence;

@@ -118,6 +118,7 @@ impl MetricsCollector {
         metrics.disk_wait = self.disk_progress.map_or(Duration::ZERO, |(_, since)| now.since(since));
         metrics.commit_stall = replica.commit_stall();
         metrics.trouble = replica.trouble();
+        metrics.commands_shed = replica.commands_shed();
         metrics.limits = replica.limits();
         if let Some(raft) = replica.raft() {
             let applied = replica.applied_index();

@@ -26,6 +26,7 @@ use self::format::{Envelope, Outcome, Request};
 use self::sessions::{Admission, Sessions, StoredSession};
 use crate::machine::committed::Committed;
 use crate::machine::feature_levels::FeatureLevels;
+use crate::machine::label::Label;
 use crate::machine::{Need, RestoreError, StateMachine};
 
 /// A replicated state in memory, with its commands. It runs as [`Typed`], which adds exactly-once retries, snapshots and the
@@ -176,6 +177,13 @@ impl<A: App> StateMachine for Typed<A> {
                 None
             }
         }
+    }
+
+    fn label(command: &Bytes) -> Label {
+        let Some((Envelope::Command { request: Some(request), .. }, _)) = format::split(command) else {
+            return Label::default();
+        };
+        Label { session: request.session.index, sequence: Some(request.sequence), ..Label::default() }
     }
 
     fn need(&self) -> Option<&Need> {

@@ -6,208 +6,156 @@
 use std::collections::VecDeque;
 
 use bytes::{Bytes, BytesMut};
-use raft_core::{Instant, LogIndex, LogPosition, NodeId, ProposalRefusal, Raft, Term};
+use raft_core::{LogIndex, LogPosition, NodeId, ProposalRefusal, Raft};
 
+use super::admission::Admission;
 use super::forwards::{Forwards, milliseconds};
-use super::load::Load;
+use super::ticket::{QueuedCommand, Route};
+use super::window::{Sent, Window};
+use crate::machine::label::Class;
 use crate::messages::answer::{Answer, Failure};
 use crate::messages::peer::PeerMessage;
-use crate::observe::metrics::Limit;
-use crate::replica::pending::RequestId;
 use crate::replica::shared::Shared;
 
-/// The maximum size of all commands in progress, waiting or uncommitted. Further ones are rejected as `Overloaded`.
-const MAX_BYTES: usize = 64 << 20;
-/// The maximum number of commands in progress.
-const MAX_COMMANDS: usize = 65_536;
-/// The maximum cost of the commands in progress ([`crate::StateMachine::expected_effort`]). Further ones are rejected
-/// as `Overloaded`. This much work takes a second or two. So clients that wait for five seconds get their answers, and
-/// no node is busy for minutes with commands that have timed out.
-const MAX_EFFORT: usize = 1_000_000;
-/// The maximum cost of the unapplied commands in the log; the rest is held back. So later commands, and a new leader,
-/// wait for some tens of milliseconds at most.
-const MAX_EFFORT_IN_LOG: usize = 50_000;
-/// The approximate maximum size of a batch, which keeps messages and writes small.
+/// The size at which a batch ends, which keeps messages and writes small.
 const MAX_BATCH_BYTES: usize = 4 << 20;
 
-/// A command that is not in a log yet.
-#[derive(Debug)]
-pub(super) struct QueuedCommand {
-    pub(super) request: RequestId,
-    pub(super) command: Bytes,
-    pub(super) load: Load,
-    /// The deadline to send with it if it is forwarded.
-    pub(super) deadline: Instant,
-    pub(super) route: Route,
-}
-
-/// Which leader may append a command.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::replica) enum Route {
-    /// Any: a follower forwards it.
-    ToLeader,
-    /// Only this server, as a follower has forwarded it here.
-    Here,
-    /// Only this server, in this term.
-    InTerm(Term),
-}
-
-/// An unapplied command in this leader's log. It counts towards the limits even after its request has timed out: a log
-/// that no majority accepts must not grow.
+/// An unapplied command in this leader's log. It stays in the window even after its request has timed out: a log that no
+/// majority accepts must not grow.
 #[derive(Debug)]
 struct InLog {
-    request: RequestId,
     position: LogPosition,
-    load: Load,
+    sent: Sent,
 }
 
 #[derive(Debug, Default)]
 pub(in crate::replica) struct Commands {
-    waiting: Vec<QueuedCommand>,
+    pub(in crate::replica) admission: Admission,
     /// In the order of the log: a server fails them all when it becomes leader.
     in_log: VecDeque<InLog>,
-    /// The load of all commands in progress, including forwarded ones.
-    load: Load,
-    effort_in_log: usize,
+    log_window: Window,
+    /// The link to the leader may be the bottleneck too.
+    forward_window: Window,
 }
 
 impl Commands {
-    pub(in crate::replica) fn limits(&self) -> [Limit; 4] {
-        [
-            Limit::new("pending_writes", MAX_COMMANDS).with_use(self.load.commands),
-            Limit::new("pending_write_bytes", MAX_BYTES).with_use(self.load.bytes),
-            Limit::new("pending_keys", MAX_EFFORT).with_use(self.load.effort),
-            Limit::new("unapplied_keys", MAX_EFFORT_IN_LOG).with_use(self.effort_in_log),
-        ]
+    /// Whether a command was held back that there is room for by now.
+    pub(super) fn can_take_batch(&self, shared: &Shared) -> bool {
+        let window = if shared.is_leader() { &self.log_window } else { &self.forward_window };
+        self.admission.can_advance(shared.now, window)
     }
 
-    /// Adds a command to the next batch. Returns `false` if a limit is reached.
-    pub(super) fn admit(&mut self, command: QueuedCommand) -> bool {
-        let (ours, more) = (self.load, command.load);
-        let is_too_much_work = more.effort > 0 && ours.effort + more.effort > MAX_EFFORT;
-        if ours.commands >= MAX_COMMANDS || ours.bytes + more.bytes > MAX_BYTES || is_too_much_work {
-            return false;
-        }
-        self.load += more;
-        self.waiting.push(command);
-        true
+    pub(in crate::replica) fn shed_overdue(&mut self, shared: &mut Shared) {
+        let window = if shared.is_leader() { &self.log_window } else { &self.forward_window };
+        self.admission.shed_overdue(shared, window);
     }
 
-    /// Whether a command was held back that the log has capacity for by now.
-    pub(super) fn can_take_batch(&self) -> bool {
-        self.waiting.first().is_some_and(|first| has_capacity(self.effort_in_log, first.load.effort))
-    }
+    // --- batches -------------------------------------------------------------------------------------------------
 
-    /// Takes the next batch: the waiting commands in order, up to the size of a batch and the capacity of the log.
-    /// Empty if none is waiting or all are held back.
-    fn take_batch(&mut self) -> Vec<QueuedCommand> {
-        let (mut room, mut effort_in_log, mut count) = (MAX_BATCH_BYTES, self.effort_in_log, 0);
-        for QueuedCommand { load, .. } in &self.waiting {
-            if (count > 0 && load.bytes > room) || !has_capacity(effort_in_log, load.effort) {
-                break;
-            }
-            room = room.saturating_sub(load.bytes);
-            effort_in_log += load.effort;
-            count += 1;
-        }
-        let rest = self.waiting.split_off(count);
-        std::mem::replace(&mut self.waiting, rest)
-    }
-
-    /// Appends the waiting commands to this leader's log, unless there is a reason to reject them, or forwards them to
-    /// the leader.
-    pub(super) fn propose(
-        &mut self,
-        shared: &mut Shared,
-        forwards: &mut Forwards,
-        is_accepted: fn(&Bytes) -> bool,
-        refusal: impl Fn(&Shared) -> Option<Failure>,
-    ) {
-        self.refuse_other_terms(shared);
+    /// Appends waiting commands to this leader's log, or forwards them to the leader, while the window has room.
+    /// `as_leader` is why this server would append none.
+    pub(super) fn propose(&mut self, shared: &mut Shared, forwards: &mut Forwards, as_leader: Option<Failure>) {
         loop {
-            let batch = self.take_batch();
-            if batch.is_empty() {
-                return;
-            }
-            match shared.leader() {
-                Some(leader) if leader == shared.id() => match refusal(shared) {
-                    None => self.append(shared, batch),
-                    Some(failure) => {
-                        let passes =
-                            |queued: &QueuedCommand| failure == Failure::NoSpace && is_accepted(&queued.command);
-                        let (accepted, refused): (Vec<_>, Vec<_>) = batch.into_iter().partition(passes);
-                        refused.iter().for_each(|command| self.refuse(shared, command, failure));
-                        if !accepted.is_empty() {
-                            self.append(shared, accepted);
-                        }
-                    }
-                },
-                leader => batch.into_iter().for_each(|command| self.forward(shared, forwards, leader, command)),
+            let batch = self.take_batch(shared, as_leader);
+            let Some(leader) = shared.leader().filter(|_| !batch.is_empty()) else { return };
+
+            if leader == shared.id() {
+                self.append(shared, batch);
+            } else {
+                self.forward(shared, forwards, leader, batch);
             }
         }
     }
 
-    fn refuse_other_terms(&mut self, shared: &mut Shared) {
-        let current = shared.raft().map(Raft::term);
-        let is_of_other_term =
-            |queued: &mut QueuedCommand| matches!(queued.route, Route::InTerm(term) if Some(term) != current);
-        let refused: Vec<_> = self.waiting.extract_if(.., is_of_other_term).collect();
-        refused.iter().for_each(|command| self.refuse(shared, command, Failure::NotLeader));
+    /// Lets commands enter the window. One that would be refused anyway does not wait for that.
+    fn take_batch(&mut self, shared: &mut Shared, as_leader: Option<Failure>) -> Vec<QueuedCommand> {
+        let now = shared.now;
+        let window = if shared.is_leader() { &mut self.log_window } else { &mut self.forward_window };
+        let mut batch = Vec::new();
+        let mut size_bytes = 0;
+
+        while size_bytes < MAX_BATCH_BYTES {
+            let may_go =
+                |next: &QueuedCommand| window.has_room(now, next) || refusal(shared, next, as_leader).is_some();
+            let Some(command) = self.admission.next(now, may_go) else { break };
+
+            if let Some(failure) = refusal(shared, &command, as_leader) {
+                self.admission.refuse(shared, &command, failure);
+                continue;
+            }
+
+            window.enter(now, &command.ticket);
+            size_bytes += command.ticket.size_bytes;
+            batch.push(command);
+        }
+
+        batch
     }
 
-    fn forward(
-        &mut self,
-        shared: &mut Shared,
-        forwards: &mut Forwards,
-        leader: Option<NodeId>,
-        command: QueuedCommand,
-    ) {
-        match leader {
-            _ if command.route != Route::ToLeader => self.refuse(shared, &command, Failure::NotLeader),
-            None => self.refuse(shared, &command, Failure::NoLeader),
-            Some(leader) => {
-                let QueuedCommand { request, command, load, deadline, .. } = command;
-                shared.counters.proposals_forwarded += 1;
-                let (id, timeout_ms) =
-                    (forwards.note(leader, request, Some(load)), milliseconds(deadline.since(shared.now)));
-                shared.send(leader, PeerMessage::Forward { id, timeout_ms, command });
-            }
+    // --- at a follower -------------------------------------------------------------------------------------------
+
+    fn forward(&self, shared: &mut Shared, forwards: &mut Forwards, leader: NodeId, batch: Vec<QueuedCommand>) {
+        shared.counters.proposals_forwarded += batch.len() as u64;
+        let last = batch.len() - 1;
+
+        for (place, QueuedCommand { ticket, command, deadline, .. }) in batch.into_iter().enumerate() {
+            let probe = (place == last).then(|| self.forward_window.probe(shared.now));
+            let id = forwards.note(leader, ticket.request, Some(Sent { ticket, probe }));
+
+            let timeout_ms = milliseconds(deadline.since(shared.now));
+            shared.send(leader, PeerMessage::Forward { id, timeout_ms, command });
         }
     }
+
+    pub(super) fn handle_forward_answered(&mut self, shared: &mut Shared, sent: &Sent, answer: Answer) {
+        self.forward_window.complete(shared.now, sent);
+        self.admission.finish(shared, &sent.ticket, answer);
+    }
+
+    /// Fails a forwarded command that the leader has not answered.
+    pub(super) fn fail_forward(&mut self, shared: &mut Shared, sent: &Sent, failure: Failure) {
+        if failure == Failure::Timeout {
+            self.forward_window.shrink_after_timeout(shared.now, sent);
+        }
+
+        self.forward_window.leave(&sent.ticket);
+        self.admission.finish(shared, &sent.ticket, Answer::Failed(failure));
+    }
+
+    // --- at the leader -------------------------------------------------------------------------------------------
 
     fn append(&mut self, shared: &mut Shared, batch: Vec<QueuedCommand>) {
         shared.counters.commands_proposed += batch.len() as u64;
         shared.counters.batches_proposed += 1;
-        match shared.propose(packed(&batch)) {
-            Ok(mut position) => {
-                for QueuedCommand { request, load, .. } in batch {
-                    self.effort_in_log += load.effort;
-                    self.in_log.push_back(InLog { request, position, load });
-                    position.index = position.index.next();
-                }
-            }
-            Err(refusal) => {
-                let failure = match refusal {
-                    ProposalRefusal::NotLeader { .. } | ProposalRefusal::HandingOver { .. } => Failure::NotLeader,
-                    ProposalRefusal::TooMuchUncommitted
-                    | ProposalRefusal::TooMuchUnsynced
-                    | ProposalRefusal::LogTooLong => Failure::Overloaded,
-                };
-                batch.iter().for_each(|command| self.refuse(shared, command, failure));
-            }
+
+        let mut position = match shared.propose(packed(&batch)) {
+            Ok(first) => first,
+            Err(refusal) => return self.refuse_batch(shared, &batch, refusal),
+        };
+
+        let last = batch.len() - 1;
+        for (place, QueuedCommand { ticket, .. }) in batch.into_iter().enumerate() {
+            let probe = (place == last).then(|| self.log_window.probe(shared.now));
+            self.in_log.push_back(InLog { position, sent: Sent { ticket, probe } });
+            position.index = position.index.next();
         }
     }
 
-    /// Rejects an admitted command, which is certainly not applied.
-    fn refuse(&mut self, shared: &mut Shared, command: &QueuedCommand, failure: Failure) {
-        shared.counters.proposals_refused += 1;
-        self.load -= command.load;
-        shared.fail(command.request, failure);
-    }
+    fn refuse_batch(&mut self, shared: &mut Shared, batch: &[QueuedCommand], refusal: ProposalRefusal) {
+        for command in batch {
+            self.log_window.leave(&command.ticket);
 
-    /// Removes the load of a forwarded command that is done.
-    pub(super) fn release(&mut self, load: Option<Load>) {
-        self.load -= load.unwrap_or_default();
+            match refusal {
+                ProposalRefusal::NotLeader { .. } | ProposalRefusal::HandingOver { .. } => {
+                    self.admission.refuse(shared, command, Failure::NotLeader);
+                }
+                ProposalRefusal::TooMuchUncommitted
+                | ProposalRefusal::TooMuchUnsynced
+                | ProposalRefusal::LogTooLong => {
+                    self.admission.shed(shared, command);
+                }
+            }
+        }
     }
 
     /// Answers the command at `position`, which is applied. Returns the size of the reply.
@@ -217,25 +165,26 @@ impl Commands {
         position: LogPosition,
         reply: Option<impl Into<Bytes>>,
     ) -> usize {
-        let Some(InLog { request, position: proposed, load }) = self.take_through(position.index) else { return 0 };
-        self.leave_log(load);
+        let Some(InLog { position: proposed, sent }) = self.take_through(position.index) else { return 0 };
+        self.log_window.complete(shared.now, &sent);
+
         if proposed == position {
             let reply = reply.map(Into::into).unwrap_or_default();
             let size_bytes = reply.len();
-            shared.answer(request, Answer::Applied(reply));
+            self.admission.finish(shared, &sent.ticket, Answer::Applied(reply));
             size_bytes
         } else {
             // An entry of another leader has replaced it.
-            shared.fail(request, Failure::Overwritten);
+            self.admission.finish(shared, &sent.ticket, Answer::Failed(Failure::Overwritten));
             0
         }
     }
 
     /// Fails the commands up to `index`, which a snapshot covers: their replies are unknown here.
     pub(in crate::replica) fn fail_through(&mut self, shared: &mut Shared, index: LogIndex) {
-        while let Some(InLog { request, load, .. }) = self.take_through(index) {
-            self.leave_log(load);
-            shared.fail(request, Failure::LeaderChanged);
+        while let Some(InLog { sent, .. }) = self.take_through(index) {
+            self.log_window.leave(&sent.ticket);
+            self.admission.finish(shared, &sent.ticket, Answer::Failed(Failure::LeaderChanged));
         }
     }
 
@@ -245,28 +194,21 @@ impl Commands {
         self.fail_through(shared, LogIndex(u64::MAX - 1));
     }
 
-    /// Drops the waiting commands whose request is not pending any more.
-    pub(super) fn drop_answered(&mut self, is_pending: impl Fn(RequestId) -> bool) {
-        for command in self.waiting.extract_if(.., |command| !is_pending(command.request)) {
-            self.load -= command.load;
-        }
-    }
-
-    /// Rejects the commands that were neither appended nor forwarded.
-    pub(in crate::replica) fn refuse_waiting(&mut self, shared: &mut Shared, failure: Failure) {
-        for command in std::mem::take(&mut self.waiting) {
-            self.refuse(shared, &command, failure);
-        }
-    }
-
     /// Takes the first command in the log, unless it is after `index`.
     fn take_through(&mut self, index: LogIndex) -> Option<InLog> {
         self.in_log.pop_front_if(|first| first.position.index <= index)
     }
+}
 
-    fn leave_log(&mut self, load: Load) {
-        self.load -= load;
-        self.effort_in_log -= load.effort;
+/// Why a command can be neither appended nor forwarded now, if it cannot.
+fn refusal(shared: &Shared, command: &QueuedCommand, as_leader: Option<Failure>) -> Option<Failure> {
+    let is_accepted = command.ticket.label.class == Class::Accepted;
+
+    match command.route {
+        Route::InTerm(term) if Some(term) != shared.raft().map(Raft::term) => Some(Failure::NotLeader),
+        _ if shared.is_leader() => as_leader.filter(|failure| *failure != Failure::NoSpace || !is_accepted),
+        Route::Here | Route::InTerm(_) => Some(Failure::NotLeader),
+        Route::ToLeader => shared.leader().is_none().then_some(Failure::NoLeader),
     }
 }
 
@@ -279,9 +221,4 @@ fn packed(batch: &[QueuedCommand]) -> Vec<Bytes> {
         room.split().freeze()
     };
     batch.iter().map(copy).collect()
-}
-
-/// Whether the log has capacity for another command. It takes any command if it has no unapplied work.
-const fn has_capacity(effort_in_log: usize, effort: usize) -> bool {
-    effort == 0 || effort_in_log == 0 || effort_in_log + effort <= MAX_EFFORT_IN_LOG
 }

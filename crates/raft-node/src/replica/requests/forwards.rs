@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use raft_core::{Incarnation, NodeId};
 
-use super::load::Load;
+use super::window::Sent;
 use crate::replica::pending::RequestId;
 
 /// How many request numbers an incarnation has, as a power of two: enough for four months at 100,000 requests a second.
@@ -16,8 +16,8 @@ const FORWARDS_PER_INCARNATION_BITS: u32 = 40;
 pub(super) struct Forwarded {
     pub(super) leader: NodeId,
     pub(super) request: RequestId,
-    /// The load of a command; `None` for a transfer.
-    pub(super) load: Option<Load>,
+    /// `None` for a transfer.
+    pub(super) command: Option<Sent>,
 }
 
 /// The forwarded requests by number.
@@ -36,9 +36,9 @@ impl Forwards {
     }
 
     /// Notes that a request is forwarded to `leader`, and returns its number.
-    pub(super) fn note(&mut self, leader: NodeId, request: RequestId, load: Option<Load>) -> u64 {
+    pub(super) fn note(&mut self, leader: NodeId, request: RequestId, command: Option<Sent>) -> u64 {
         self.last = self.last.wrapping_add(1);
-        self.sent.insert(self.last, Forwarded { leader, request, load });
+        self.sent.insert(self.last, Forwarded { leader, request, command });
         self.last
     }
 

@@ -2,20 +2,23 @@
 //!
 //! All requests that the event loop takes in one iteration form one batch: one append, one read index.
 
+mod admission;
 mod commands;
 mod forwards;
-mod load;
+mod queue;
 mod reads;
+mod retries;
+mod shedding;
+mod ticket;
 mod transfer;
+mod window;
 
-use bytes::Bytes;
 use raft_core::{Config, Instant, NodeId};
 
-pub(super) use self::commands::Route;
-use self::commands::{Commands, QueuedCommand};
+use self::commands::Commands;
 use self::forwards::{Forwarded, Forwards, milliseconds};
-use self::load::Load;
 use self::reads::Reads;
+pub(super) use self::ticket::{QueuedCommand, Route, Ticket};
 use self::transfer::Transfers;
 use super::pending::RequestId;
 use super::shared::{LeadershipState, Shared};
@@ -48,29 +51,17 @@ impl Requests {
         if shared.is_stopping && !self.transfers.are_requests_waiting() { Some(Failure::Stopping) } else { None }
     }
 
-    /// Adds a command to the next batch. `effort` is its expected cost for the state machine.
-    pub(super) fn admit_command(
-        &mut self,
-        shared: &mut Shared,
-        request: RequestId,
-        command: Bytes,
-        effort: usize,
-        deadline: Instant,
-        route: Route,
-    ) {
-        let load = Load::of(&command, effort);
-        let refusal = if let Some(refusal) = self.refusal(shared) {
-            refusal
-        } else if command.len() > MAX_COMMAND_BYTES {
-            // In the log it would stop the disk of every server.
-            Failure::TooLarge
-        } else if self.commands.admit(QueuedCommand { request, command, load, deadline, route }) {
-            return;
+    /// Lets a command wait for the next batch that has room for it.
+    pub(super) fn admit_command(&mut self, shared: &mut Shared, command: QueuedCommand) {
+        // In the log it would stop the disk of every server.
+        let too_large = (command.ticket.size_bytes > MAX_COMMAND_BYTES).then_some(Failure::TooLarge);
+
+        if let Some(refusal) = self.refusal(shared).or(too_large) {
+            shared.counters.proposals_refused += 1;
+            shared.fail(command.ticket.request, refusal);
         } else {
-            Failure::Overloaded
-        };
-        shared.counters.proposals_refused += 1;
-        shared.fail(request, refusal);
+            self.commands.admission.admit(shared, command);
+        }
     }
 
     /// Transfers leadership to `to`, or to the most up-to-date follower, or forwards the request to the leader.
@@ -98,24 +89,18 @@ impl Requests {
     // --- batches -------------------------------------------------------------------------------------------------
 
     /// Whether a command was held back that there is capacity for by now.
-    pub(super) fn has_batch(&self) -> bool {
-        !self.transfers.are_requests_waiting() && self.commands.can_take_batch()
+    pub(super) fn has_batch(&self, shared: &Shared) -> bool {
+        !self.transfers.are_requests_waiting() && self.commands.can_take_batch(shared)
     }
 
-    /// Makes batches of what has come in. `refusal` returns why this server, as leader, rejects commands, if it does.
-    /// A full disk does not reject those for which `is_accepted` holds.
-    pub(super) fn send_batches(
-        &mut self,
-        shared: &mut Shared,
-        is_accepted: fn(&Bytes) -> bool,
-        refusal: impl Fn(&Shared) -> Option<Failure>,
-    ) {
+    /// Makes batches of what has come in. `refusal` is why this server, as leader, rejects commands, if it does.
+    pub(super) fn send_batches(&mut self, shared: &mut Shared, refusal: Option<Failure>) {
         if self.transfers.end_wait(shared) && shared.leader().is_none() {
             self.commands.fail_log(shared);
         }
         let is_waiting = self.transfers.are_requests_waiting();
         if !is_waiting {
-            self.commands.propose(shared, &mut self.forwards, is_accepted, refusal);
+            self.commands.propose(shared, &mut self.forwards, refusal);
         }
         // During a transfer this server still leads and can serve reads.
         if !is_waiting || shared.is_transferring() {
@@ -142,26 +127,38 @@ impl Requests {
         }
         if before.leader != after.leader {
             // The old leader still reports the result of a leadership transfer.
-            self.fail_forwarded_if(shared, |sent| sent.load.is_some() && Some(sent.leader) != after.leader);
+            self.fail_forwarded_if(shared, |sent| sent.command.is_some() && Some(sent.leader) != after.leader);
         }
     }
 
     // --- forwarded requests --------------------------------------------------------------------------------------
 
-    /// Handles the leader's response, or that the message was never sent.
+    /// Handles the leader's response.
     pub(super) fn handle_forward_answered(&mut self, shared: &mut Shared, leader: NodeId, id: u64, answer: Answer) {
         let Some(forwarded) = self.forwards.get(leader, id) else { return };
         let is_as_asked = match &answer {
-            Answer::Applied(_) => forwarded.load.is_some(),
-            Answer::Transferred(_) => forwarded.load.is_none(),
+            Answer::Applied(_) => forwarded.command.is_some(),
+            Answer::Transferred(_) => forwarded.command.is_none(),
             Answer::Failed(_) => true,
             Answer::ReadReady | Answer::Members(_) | Answer::State(_) => false,
         };
         // A response of the wrong kind is ignored.
-        if is_as_asked {
+        if !is_as_asked {
+            return;
+        }
+
+        self.forwards.remove(id);
+        match &forwarded.command {
+            Some(sent) => self.commands.handle_forward_answered(shared, sent, answer),
+            None => shared.answer(forwarded.request, answer),
+        }
+    }
+
+    /// Fails a request whose message was never sent.
+    pub(super) fn fail_unsent(&mut self, shared: &mut Shared, leader: NodeId, id: u64, failure: Failure) {
+        if let Some(forwarded) = self.forwards.get(leader, id) {
             self.forwards.remove(id);
-            self.commands.release(forwarded.load);
-            shared.answer(forwarded.request, answer);
+            self.fail_unanswered(shared, &forwarded, failure);
         }
     }
 
@@ -171,19 +168,25 @@ impl Requests {
     }
 
     fn fail_forwarded_if(&mut self, shared: &mut Shared, is_lost: impl Fn(&Forwarded) -> bool) {
-        for Forwarded { request, load, .. } in self.forwards.take_if(is_lost) {
-            self.commands.release(load);
-            shared.fail(request, Failure::LeaderChanged);
+        for forwarded in self.forwards.take_if(is_lost) {
+            self.fail_unanswered(shared, &forwarded, Failure::LeaderChanged);
+        }
+    }
+
+    fn fail_unanswered(&mut self, shared: &mut Shared, forwarded: &Forwarded, failure: Failure) {
+        match &forwarded.command {
+            Some(sent) => self.commands.fail_forward(shared, sent, failure),
+            None => shared.fail(forwarded.request, failure),
         }
     }
 
     // --- timeouts ------------------------------------------------------------------------------------------------
 
     /// Drops the requests that were answered at their deadline.
-    pub(super) fn drop_answered(&mut self, is_pending: impl Fn(RequestId) -> bool) {
-        self.commands.drop_answered(&is_pending);
-        for Forwarded { load, .. } in self.forwards.take_if(|sent| !is_pending(sent.request)) {
-            self.commands.release(load);
+    pub(super) fn drop_answered(&mut self, shared: &mut Shared, is_pending: impl Fn(RequestId) -> bool) {
+        self.commands.admission.drop_answered(shared, &is_pending);
+        for forwarded in self.forwards.take_if(|sent| !is_pending(sent.request)) {
+            self.fail_unanswered(shared, &forwarded, Failure::Timeout);
         }
         self.reads.drop_answered(&is_pending);
         self.transfers.drop_answered(&is_pending);

@@ -78,6 +78,7 @@ impl Failure {
                 Some((header::WWW_AUTHENTICATE, r#"Basic realm="raftd", charset="UTF-8""#))
             }
             StatusCode::METHOD_NOT_ALLOWED => Some((header::ALLOW, "GET, HEAD, PUT, DELETE")),
+            StatusCode::SERVICE_UNAVAILABLE if self.name == "overloaded" => Some((header::RETRY_AFTER, "1")),
             _ => None,
         };
         response.headers_mut().extend(header.map(|(name, value)| (name, HeaderValue::from_static(value))));

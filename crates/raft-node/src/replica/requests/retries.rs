@@ -1,0 +1,57 @@
+//! A retry adds no work: a copy of a command that is queued or in the log waits for the answer to that command (§6.3).
+
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+
+use bytes::Bytes;
+
+use super::ticket::{QueuedCommand, Ticket};
+use crate::replica::pending::RequestId;
+
+/// The commands in progress, by session and sequence.
+#[derive(Debug, Default)]
+pub(super) struct Retries(BTreeMap<(u64, u64), Original>);
+
+#[derive(Debug)]
+struct Original {
+    request: RequestId,
+    command: Bytes,
+    copies: Vec<RequestId>,
+}
+
+impl Retries {
+    /// Returns whether `command` has joined its original. Otherwise it may be the original of later copies.
+    pub(super) fn join(&mut self, command: &QueuedCommand) -> bool {
+        let Ticket { request, label, .. } = command.ticket;
+        let Some(sequence) = label.sequence else { return false };
+
+        match self.0.entry((label.session, sequence)) {
+            Entry::Vacant(vacant) => {
+                vacant.insert(Original { request, command: command.command.clone(), copies: Vec::new() });
+                false
+            }
+            // With other bytes it may be from another user, who must not get this reply.
+            Entry::Occupied(original) if original.get().command != command.command => false,
+            Entry::Occupied(original) => {
+                original.into_mut().copies.push(request);
+                true
+            }
+        }
+    }
+
+    /// Forgets a command that is answered, and returns its copies.
+    pub(super) fn take_copies(&mut self, ticket: &Ticket) -> Vec<RequestId> {
+        let Some(sequence) = ticket.label.sequence else { return Vec::new() };
+
+        match self.0.entry((ticket.label.session, sequence)) {
+            Entry::Occupied(original) if original.get().request == ticket.request => original.remove().copies,
+            Entry::Occupied(_) | Entry::Vacant(_) => Vec::new(),
+        }
+    }
+
+    pub(super) fn drop_answered(&mut self, is_pending: impl Fn(RequestId) -> bool) {
+        for original in self.0.values_mut() {
+            original.copies.retain(|copy| is_pending(*copy));
+        }
+    }
+}

@@ -1,0 +1,88 @@
+//! Clients of every protocol write more than the links between the nodes can carry.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread;
+use std::time::Duration;
+
+use raftd_local::hosts::Link;
+use raftd_tests::Sites;
+use raftd_tests::http::{get, post, request, scrape};
+use raftd_tests::patience::until;
+use raftd_tests::redis::Redis;
+use raftd_tests::shorthand::done;
+use raftd_tests::sites::{WORLD_TIMERS, ctl, endpoint};
+
+/// It carries five values a second.
+const NARROW: Link = Link { bits_per_second: Some(2_000_000), ..Link::with_round_trip(Duration::from_millis(10)) };
+const VALUE_BYTES: usize = 48_000;
+/// Their first writes alone take the link longer than their timeout.
+const WRITERS: usize = 80;
+
+/// Ends the load, also if the test fails.
+struct Load<'a>(&'a AtomicBool);
+
+impl Drop for Load<'_> {
+    fn drop(&mut self) {
+        self.0.store(true, Ordering::Relaxed);
+    }
+}
+
+/// Returns whether the write was refused because of overload.
+fn put_over_http(key: &str) -> bool {
+    let response = request(&endpoint(1), "PUT", &format!("/kv/{key}"), &[], &[b'v'; VALUE_BYTES]).unwrap();
+    if response.status == 200 || response.json()["error"] != "overloaded" {
+        return false;
+    }
+
+    assert_eq!((response.status, response.header("retry-after")), (503, "1"));
+    response.json()["maybe_applied"] == false
+}
+
+#[test]
+fn the_excess_is_refused_and_the_others_are_served() {
+    Sites::run(3, |sites| {
+        sites.start_voters(&[1, 2, 3], &WORLD_TIMERS);
+        let ctl = ctl(&[1]).with("--timeout", "20s");
+        let mut redis = Redis::ready(&endpoint(1));
+        let lease = done(&ctl, "lease grant 10m")["id"].as_str().unwrap().to_owned();
+        let file = sites.folder().join("large.jsonl");
+        std::fs::write(&file, format!(r#"{{"key":"imported","value":"{}"}}"#, "v".repeat(5 * VALUE_BYTES))).unwrap();
+        let term = done(&ctl, "status")["term"].take();
+        sites.hosts().set_links(&[1], &[2, 3], NARROW);
+
+        let is_over = AtomicBool::new(false);
+        let write_until_over = |writer: usize| {
+            let keys = (0..).map(|number| format!("{writer}-{number}"));
+            keys.take_while(|_| !is_over.load(Ordering::Relaxed)).filter(|key| put_over_http(key)).last()
+        };
+
+        let refused: Vec<String> = thread::scope(|scope| {
+            let load = Load(&is_over);
+            let writers: Vec<_> = (0..WRITERS).map(|writer| scope.spawn(move || write_until_over(writer))).collect();
+            sites.node(1).wait_for_log("overloaded: refusing");
+
+            scope.spawn(|| done(&ctl.clone().with("--timeout", "8s"), &format!("import file {}", file.display())));
+
+            let large = format!(r#"{{"key":"aw==","value":"{}"}}"#, "dnZ2".repeat(VALUE_BYTES));
+            let (_, body) =
+                until(|| post(&endpoint(1), "/v3/kv/put", &[], &large).unwrap(), |(status, _)| *status == 429);
+            assert!(body.contains("etcdserver: too many requests"), "{body}");
+
+            done(&ctl, "set small 1");
+            done(&ctl, &format!("lease keep-alive {lease}"));
+            assert_eq!(redis.ask(&format!("SET large {}", "v".repeat(3 * VALUE_BYTES))), "OK");
+            assert_eq!(get(&endpoint(1), "/readyz").unwrap().0, 200);
+
+            drop(load);
+            writers.into_iter().filter_map(|writer| writer.join().unwrap()).collect()
+        });
+
+        sites.node(1).wait_for_log("no longer overloaded");
+        assert!(refused.len() > WRITERS / 2);
+        assert!(scrape(&endpoint(1))["raftd_server_proposals_shed_total"] >= refused.len() as f64);
+        assert_eq!(done(&ctl, "status")["term"], term);
+        for key in refused {
+            assert_eq!(get(&endpoint(1), &format!("/kv/{key}")).unwrap().0, 404);
+        }
+    });
+}
