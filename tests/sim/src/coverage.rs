@@ -63,6 +63,8 @@ counts! {
     StartFull => "starts on a full disk",
     NoSpace => "writes rejected for a lack of space",
     Overloaded => "writes rejected because too many were pending",
+    RecoveredUnderLoad => "recoveries while clients write at a fixed rate",
+    TroubleReported => "reports of a server whose writes all fail",
     BitRot => "corrupt disks of a minority",
     ScatteredRot => "corrupt disks of a majority, each at another offset",
     LostWrites => "disks that lost what they had synced, in one of two slots",

@@ -32,6 +32,7 @@ mod coverage;
 mod disk;
 mod envelope;
 mod healthy;
+mod load;
 mod network;
 mod node;
 mod operations;

@@ -1,5 +1,6 @@
 //! A simulated machine: a disk, a clock, and the server's process while it runs.
 
+use std::cell::Cell;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::mpsc::Receiver;
 use std::time::Duration;
@@ -17,7 +18,7 @@ use raft_storage::{LogReader, MemDisk, Storage};
 use tokio::sync::oneshot;
 
 use crate::disk::{SimDisk, empty_disk};
-use crate::scenario::{LATEST_LEVEL, PlannedFault, Scenario};
+use crate::scenario::{Bottleneck, LATEST_LEVEL, PlannedFault, Scenario};
 use crate::time::Time;
 
 /// How often states are compared: several times in most runs.
@@ -58,6 +59,12 @@ pub(crate) struct Node {
     pub(crate) pause_after_clock: Option<Time>,
     /// Until when its disk is stalled.
     pub(crate) stalled_until: Time,
+    /// The capacity of its disk, if that has one.
+    pub(crate) disk_bytes_per_second: Option<u64>,
+    /// How much of its current batch such a disk has still to write.
+    pub(crate) unwritten_bytes: u64,
+    /// How long it takes to apply a command.
+    pub(crate) command_time: Time,
     /// The power fails during the disk's next work; the process starts again after so long.
     pub(crate) crash_in_write: Option<Time>,
     /// The fault that is aimed at the inside of a command.
@@ -231,6 +238,9 @@ impl Node {
             ambush: Ambush::None,
             pause_after_clock: None,
             stalled_until: 0,
+            disk_bytes_per_second: None,
+            unwritten_bytes: 0,
+            command_time: 0,
             crash_in_write: None,
             interruption: None,
             misdirect: 0,
@@ -245,6 +255,8 @@ impl Node {
 
     /// What its next process starts with.
     pub(crate) fn settings(&self, scenario: &Scenario) -> Settings {
+        let has_slow_commands = scenario.load.is_some_and(|plan| plan.bottleneck == Bottleneck::Applying);
+
         Settings {
             node: self.config.clone(),
             peer_address: self.peer_address.clone(),
@@ -255,7 +267,7 @@ impl Node {
             kept_log_bytes: scenario.settings.kept_log_bytes,
             max_append_bytes: None,
             slice_effort: self.slice_keys,
-            stopwatch: None,
+            stopwatch: has_slow_commands.then_some(racing_stopwatch),
             unix_origin: None,
         }
     }
@@ -329,4 +341,14 @@ pub(crate) fn index_of(id: NodeId) -> usize {
 
 fn node_id(index: usize) -> NodeId {
     NodeId::new(index as u64 + 1).expect("counted from 1")
+}
+
+/// Shows that each command has taken long, so that it ends its iteration as in a real node.
+fn racing_stopwatch() -> std::time::Instant {
+    thread_local! {
+        static SHOWN: Cell<std::time::Instant> = Cell::new(std::time::Instant::now());
+    }
+
+    SHOWN.set(SHOWN.get() + Duration::from_secs(1));
+    SHOWN.get()
 }

@@ -11,7 +11,7 @@ use crate::scenario::{LATEST_LEVEL, Scenario};
 use crate::time::{MILLIS, SECONDS, Time};
 use crate::trace::Keep;
 use crate::world::World;
-use crate::{claims, progress};
+use crate::{claims, load, progress};
 
 /// How a run ended.
 #[derive(Debug)]
@@ -60,6 +60,17 @@ pub(crate) fn play(scenario: &Scenario, keep: Keep) -> Ended {
 }
 
 fn play_phases(world: &mut World) {
+    match world.scenario.load {
+        Some(plan) => load::play(world, plan),
+        None => play_faults(world),
+    }
+
+    if world.violation.is_none() {
+        check_whole_run(world);
+    }
+}
+
+fn play_faults(world: &mut World) {
     world.run_until(world.scenario.heal_at);
     if world.violation.is_some() {
         return;
@@ -88,9 +99,6 @@ fn play_phases(world: &mut World) {
     // Last, as its large values would slow down all that follows.
     if world.scenario.seed % 4 == 3 {
         progress::catch_up_from_afar(world);
-    }
-    if world.violation.is_none() {
-        check_whole_run(world);
     }
 }
 

@@ -3,10 +3,13 @@
 //!
 //! A scenario is a value, so that a failing one can be reduced and run again.
 
+mod load;
+
 use kv_store::Policy;
 use kv_store::ops::OPS_LEVEL;
 use raft_node::driver::LogPlace;
 
+pub(crate) use self::load::{Bottleneck, LoadPlan};
 use crate::random::Random;
 use crate::time::{MILLIS, SECONDS, Time};
 
@@ -33,6 +36,8 @@ pub(crate) struct Scenario {
     pub(crate) faults: Vec<PlannedFault>,
     /// When the faults end and everything heals.
     pub(crate) heal_at: Time,
+    /// Present in a run that has load instead of random faults.
+    pub(crate) load: Option<LoadPlan>,
 }
 
 /// The conditions of the Redis clients of a run.
@@ -300,7 +305,7 @@ impl Scenario {
         }
         let clients = usize::try_from(random.between(4, 8)).unwrap_or(4);
         let operations = operations.unwrap_or_else(|| random.between(1_000, 1_200));
-        Self {
+        let scenario = Self {
             seed,
             nodes,
             joining_nodes,
@@ -313,7 +318,10 @@ impl Scenario {
             settings,
             faults,
             heal_at: SAFETY_PHASE,
-        }
+            load: None,
+        };
+
+        if seed % 25 == 24 { scenario.under_load() } else { scenario }
     }
 
     /// The same with another number of servers.

@@ -33,6 +33,7 @@ mod redis_log;
 pub(crate) mod redis_probes;
 pub(crate) mod redis_strings;
 pub(crate) mod rights;
+pub(crate) mod serving;
 mod slices;
 pub(crate) mod stalled_leader;
 pub(crate) mod state_hash;

@@ -1,7 +1,7 @@
 //! The work of disks: jobs for the log and for snapshots, side by side, each in order; and reads of the log.
 
 use raft_node::driver::Completion;
-use raft_node::{DiskCompletion, LogRead};
+use raft_node::{DiskCompletion, DiskJob, LogRead};
 use raft_storage::WriteError;
 
 use super::{DISK_IDLE, Event, World};
@@ -18,6 +18,7 @@ impl World {
         if process.working.is_some() || process.jobs.is_empty() {
             return;
         }
+        self.node_mut(node).unwritten_bytes = process.jobs.iter().map(entry_bytes).sum();
         process.working = Some(std::mem::take(&mut process.jobs));
         let settings = &self.scenario.settings;
         let speed = if settings.is_one_disk_slower && node > 0 { 10 } else { 1 };
@@ -35,6 +36,13 @@ impl World {
         if machine.stalled_until > now {
             let at = machine.stalled_until;
             self.schedule(at, Event::DiskCompletion { node, process: number });
+            return;
+        }
+        // In pieces, because the capacity may change within a batch.
+        if let Some(rate) = machine.disk_bytes_per_second.filter(|_| machine.unwritten_bytes > 0) {
+            let piece_bytes = machine.unwritten_bytes.min(rate / 10);
+            machine.unwritten_bytes -= piece_bytes;
+            self.schedule(now + piece_bytes * SECONDS / rate, Event::DiskCompletion { node, process: number });
             return;
         }
         if let Some(restart_after) = machine.crash_in_write.take() {
@@ -207,4 +215,9 @@ impl World {
             }
         }
     }
+}
+
+fn entry_bytes(job: &DiskJob) -> u64 {
+    let DiskJob::Write(write) = job else { return 0 };
+    write.entries.iter().map(|entry| entry.size_bytes() as u64).sum()
 }

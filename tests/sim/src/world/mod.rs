@@ -5,6 +5,7 @@
 mod addresses;
 mod archiver;
 pub(crate) mod client;
+pub(crate) mod crowd;
 mod disk_work;
 mod faults;
 mod inquiries;
@@ -29,6 +30,7 @@ use raft_net::{Frame, LinkKind};
 use raft_node::{Caller, ConnectionId, Inquiry};
 
 use self::client::Client;
+use self::crowd::Crowd;
 use self::operator::Operator;
 use self::recording::Recording;
 use self::redis::{Redis, RedisEvent};
@@ -56,6 +58,7 @@ pub(crate) enum Owner {
     Watcher(usize),
     Operator,
     Administrator,
+    Crowd,
 }
 
 /// Something that happens at a time.
@@ -95,6 +98,8 @@ pub(crate) enum Event {
     Start { node: usize },
     /// A client's timer.
     Client { client: usize, serial: u64 },
+    /// The request or the pause of the crowd with this number is over.
+    Crowd(u64),
     /// A watcher's timer.
     Watcher { watcher: usize },
     /// The timer of the administrator of users.
@@ -125,6 +130,7 @@ pub(crate) struct World {
     pub(crate) nodes: Vec<Node>,
     pub(crate) network: Network,
     pub(crate) clients: Vec<Client>,
+    pub(crate) crowd: Crowd,
     /// The open connections to servers.
     pub(crate) connections: BTreeMap<ConnectionId, Owner>,
     /// The certificates of the connections that their server has not seen yet.
@@ -168,6 +174,7 @@ impl World {
             nodes: (0..count).map(|index| Node::new(index, &scenario)).collect(),
             network: Network::new(count),
             clients: client::clients(&scenario),
+            crowd: Crowd::default(),
             connections: BTreeMap::new(),
             callers: BTreeMap::new(),
             of_users: Random::new(scenario.seed, 14),
@@ -270,7 +277,7 @@ impl World {
     }
 
     /// The same for a property whose checker names no property itself.
-    fn require_property(&mut self, property: &'static str, verdict: Result<(), String>) {
+    pub(crate) fn require_property(&mut self, property: &'static str, verdict: Result<(), String>) {
         self.require(verdict.map_err(|what| Violation::new(property, what)));
     }
 
@@ -299,7 +306,9 @@ impl World {
                 Owner::Watcher(watcher) => self.watcher_receives(watcher, connection, &frame),
                 Owner::Operator => self.operator_receives(&frame),
                 Owner::Administrator => {}
+                Owner::Crowd => self.crowd_receives(&frame),
             },
+            Event::Crowd(number) => self.end_wait_of_write(number),
             Event::Administrator => self.administrator_acts(),
             Event::Fault(fault) => self.inject_fault(fault),
             Event::FaultOver(fault) => self.end_fault(fault),
@@ -334,6 +343,7 @@ const fn event_number(event: &Event) -> u64 {
         Event::Reply { to: Owner::Watcher(watcher), .. } => 0xf8 + *watcher as u64,
         Event::Reply { to: Owner::Operator, .. } => 0xbf,
         Event::Administrator | Event::Reply { to: Owner::Administrator, .. } => 0xbe,
+        Event::Crowd(_) | Event::Reply { to: Owner::Crowd, .. } => 0xbd,
         Event::Fault(_) => 0xc0,
         Event::FaultOver(_) => 0xd0,
         Event::Flap { .. } => 0xe0,

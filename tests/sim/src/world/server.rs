@@ -118,12 +118,19 @@ impl World {
         }
 
         let read = process.held_clock.take().unwrap_or(clock);
-        let before = process.server.replica().counters().lease_reads;
+        let before = *process.server.replica().counters();
         self.deliver_events(node, &mut process, read, clock);
-        self.coverage.add(Count::LeaseRead, process.server.replica().counters().lease_reads - before);
+        self.coverage.add(Count::LeaseRead, process.server.replica().counters().lease_reads - before.lease_reads);
 
         if self.drain(node, &mut process, clock).is_break() {
             return self.finish_shutdown(node, process);
+        }
+
+        let applied = process.server.replica().counters().commands_applied - before.commands_applied;
+        let busy = applied * self.node(node).command_time;
+        if busy > 0 {
+            self.node_mut(node).paused_until = now + busy;
+            self.schedule(now + busy, Event::Resume { node });
         }
 
         self.schedule_wakeup(node, &mut process);

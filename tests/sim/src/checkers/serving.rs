@@ -1,0 +1,81 @@
+//! What clients that write at a fixed rate may expect: recovery, honest health, and useful work under overload.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use raft_core::Payload;
+
+use super::Verdict;
+use super::ledger::Ledger;
+use crate::envelope;
+use crate::time::{MILLIS, SECONDS, Time};
+use crate::world::crowd::{EndedWrite, Purpose};
+
+/// For so long all writes at a server may fail before it must say so.
+const UNNOTICED_FOR: Time = 11 * SECONDS;
+
+/// All writes that began in `period` have succeeded.
+pub(crate) fn check_served<'a>(writes: impl IntoIterator<Item = &'a EndedWrite>, period: &Range<Time>) -> Verdict {
+    let mut writes = writes.into_iter().filter(|write| period.contains(&write.began)).peekable();
+    writes.peek().ok_or("no write has ended")?;
+
+    match writes.find_map(|write| Some((write, write.error.as_ref()?))) {
+        Some((write, error)) => {
+            Err(format!("a write ({:?}) of {} ms fails: {error}", write.purpose, write.began / MILLIS))
+        }
+        None => Ok(()),
+    }
+}
+
+/// In `period`, at least `least` writes have succeeded, and the others were refused early and for certain.
+pub(crate) fn check_useful(writes: &[EndedWrite], period: &Range<Time>, least: u64) -> Verdict {
+    let ended = writes.iter().filter(|write| period.contains(&write.ended));
+    let (succeeded, failed): (Vec<_>, Vec<_>) = ended.partition(|write| write.error.is_none());
+    if (succeeded.len() as u64) < least {
+        return Err(format!("{} writes succeed, and {least} are due", succeeded.len()));
+    }
+
+    let in_doubt = failed.iter().filter_map(|write| write.error.as_ref()).filter(|error| error.maybe_applied()).count();
+    let late = failed.iter().filter(|write| write.ended - write.began > 2 * SECONDS).count();
+    // A client of an earlier release may need a second attempt to be refused.
+    if 100 * in_doubt >= failed.len() || 10 * late >= failed.len() {
+        return Err(format!("of {} failed writes, {in_doubt} are in doubt and {late} failed late", failed.len()));
+    }
+
+    check_served(writes.iter().filter(|write| write.purpose != Purpose::Load), period)
+}
+
+/// Whether writes have ended at `node` in each second of a long time, and all have failed.
+pub(crate) fn have_all_failed(writes: &[EndedWrite], node: usize, now: Time) -> bool {
+    let recent = writes.iter().rev().take_while(|write| now - write.ended < UNNOTICED_FOR);
+    let mut seconds = BTreeSet::new();
+
+    for write in recent.filter(|write| write.node == node) {
+        if write.error.is_none() {
+            return false;
+        }
+        seconds.insert((now - write.ended) / SECONDS);
+    }
+
+    seconds.len() as u64 == UNNOTICED_FOR / SECONDS
+}
+
+/// Few writes are in the log twice. A retry can still cross the reply to its original.
+pub(crate) fn check_few_copies(ledger: &Ledger, retried_by_followers: bool) -> Verdict {
+    let mut writes = BTreeSet::new();
+    let mut copies = 0;
+
+    for entry in ledger.entries() {
+        if let Payload::Command(command) = &entry.payload
+            && let Ok((session, _)) = envelope::open(command)
+        {
+            copies += usize::from(!writes.insert((session.client, session.sequence)));
+        }
+    }
+
+    // A copy that waits behind a narrow link may arrive when its original is done.
+    if retried_by_followers || 50 * copies <= writes.len() {
+        return Ok(());
+    }
+    Err(format!("the log has {copies} copies of {} writes", writes.len()))
+}

@@ -1,0 +1,171 @@
+//! Runs under load: the links, the disks or the state machines have a capacity, and clients write at a fixed rate from
+//! the beginning to the end.
+
+use std::num::NonZeroU64;
+
+use bytes::Bytes;
+use kv_store::{Command, LeaseId};
+
+use crate::checkers::serving;
+use crate::coverage::Count;
+use crate::healthy::converge;
+use crate::network::Conditions;
+use crate::scenario::{Bottleneck, LoadPlan};
+use crate::time::{MILLIS, SECONDS, Time};
+use crate::world::World;
+use crate::world::crowd::{Habits, Purpose};
+
+/// How many writes a second pass the bottleneck.
+const CAPACITY: u64 = 50;
+const VALUE: &[u8] = &[b'v'; 2_000];
+/// With the envelope, the entry and the message around the value.
+const WRITE_BYTES: u64 = VALUE.len() as u64 + 120;
+
+/// So soon after a fault all writes succeed again.
+const RECOVERY_TIME: Time = 5 * SECONDS;
+/// So long it takes to tell overload from a burst, and to end the writes that have waited until then.
+const ONSET_TIME: Time = 12 * SECONDS;
+
+struct Load<'a> {
+    world: &'a mut World,
+    plan: LoadPlan,
+    /// The programs that write at the fixed rate, and once a second.
+    writer: usize,
+    bystander: usize,
+}
+
+pub(crate) fn play(world: &mut World, plan: LoadPlan) {
+    world.trace.line(world.now, || format!("{plan:?}"));
+    world.heal();
+    converge(world);
+    let Some(leader) = world.leader() else { return };
+
+    let only = plan.gateway.map(|offset| (leader + offset) % world.scenario.nodes);
+    let habits = Habits { only, is_one_shot: plan.is_one_shot, is_of_earlier_release: plan.is_of_earlier_release };
+    let writer = world.start_program(habits);
+    let bystander = world.start_program(habits);
+    let mut load = Load { world, plan, writer, bystander };
+
+    load.set_capacity(1);
+    load.burst();
+    load.slow_down(5, 5 * SECONDS);
+    load.overload();
+
+    let kept = if load.world.leader() == Some(leader) { Ok(()) } else { Err(format!("n{} was replaced", leader + 1)) };
+    load.world.require_property("Load causes no election", kept);
+
+    // Next to nothing passes. A state machine that is so slow would stop the heartbeats too.
+    if plan.bottleneck != Bottleneck::Applying {
+        load.slow_down(150, 20 * SECONDS);
+    }
+
+    let retried_by_followers = plan.is_of_earlier_release && plan.gateway != Some(0);
+    let copies = serving::check_few_copies(&world.checkers.ledger, retried_by_followers);
+    world.require_property("A retry adds no work", copies);
+}
+
+impl Load<'_> {
+    fn burst(&mut self) {
+        let begin = self.world.now;
+        self.offer(CAPACITY / 10, SECONDS);
+
+        for _ in 0..2 * CAPACITY {
+            self.write();
+        }
+        self.offer(CAPACITY / 10, 6 * SECONDS);
+
+        let served = serving::check_served(&self.world.crowd.ended, &(begin..self.world.now));
+        self.world.require_property("A burst is not overload", served);
+    }
+
+    fn slow_down(&mut self, factor: u64, lasts: Time) {
+        self.set_capacity(factor);
+        self.offer(CAPACITY / 2, lasts);
+
+        self.set_capacity(1);
+        self.recover();
+    }
+
+    fn overload(&mut self) {
+        let rate = CAPACITY * self.plan.overload_factor;
+        self.offer(rate, ONSET_TIME);
+
+        let steady = self.world.now..self.world.now + 5 * SECONDS;
+        self.offer(rate, 5 * SECONDS);
+        let trouble = (0..self.world.scenario.nodes).find_map(|node| self.trouble_of(node));
+        self.world.require_property("Shedding is no sickness", trouble.map_or(Ok(()), Err));
+        self.recover();
+
+        let useful = serving::check_useful(&self.world.crowd.ended, &steady, 5 * CAPACITY * 8 / 10);
+        self.world.require_property("Overload leaves useful work", useful);
+    }
+
+    fn recover(&mut self) {
+        let due = self.world.now + RECOVERY_TIME;
+        self.offer(CAPACITY / 2, RECOVERY_TIME + 6 * SECONDS);
+
+        let served = serving::check_served(&self.world.crowd.ended, &(due..self.world.now));
+        self.world.require_property("Recovery", served);
+        self.world.coverage.count(Count::RecoveredUnderLoad);
+    }
+
+    /// Offers `rate` writes a second.
+    fn offer(&mut self, rate: u64, lasts: Time) {
+        for number in 0..rate * lasts / SECONDS {
+            if self.world.violation.is_some() {
+                return;
+            }
+
+            self.write();
+            if number % rate == 0 {
+                self.write_beside();
+                self.check_health();
+            }
+            self.world.run_until(self.world.now + SECONDS / rate);
+        }
+    }
+
+    fn write(&mut self) {
+        let set = Command::Set { key: "load".into(), value: Bytes::from_static(VALUE), if_absent: false };
+        self.world.offer(self.writer, Purpose::Load, set);
+    }
+
+    fn write_beside(&mut self) {
+        let set = Command::Set { key: "beside".into(), value: "small".into(), if_absent: false };
+        self.world.offer(self.bystander, Purpose::Bystander, set);
+
+        // It shares a session with the load. That its lease does not exist shows only when it is applied.
+        self.world.offer(self.writer, Purpose::Renewal, Command::KeepAlive { id: LeaseId(NonZeroU64::MIN) });
+    }
+
+    fn check_health(&mut self) {
+        for node in 0..self.world.scenario.nodes {
+            if serving::have_all_failed(&self.world.crowd.ended, node, self.world.now) {
+                let hidden = || format!("n{} reports no trouble, and all its writes fail", node + 1);
+                self.world.require_property("Honest health", self.trouble_of(node).map(drop).ok_or_else(hidden));
+                self.world.coverage.count(Count::TroubleReported);
+            }
+        }
+    }
+
+    fn trouble_of(&self, node: usize) -> Option<String> {
+        let replica = self.world.node(node).process.as_ref()?.server.replica();
+        replica.trouble().map(|trouble| format!("n{}: {trouble}", node + 1))
+    }
+
+    /// Gives the bottleneck of all servers its capacity, divided by `slowdown`.
+    fn set_capacity(&mut self, slowdown: u64) {
+        let bytes_per_second = Some(CAPACITY * WRITE_BYTES / slowdown);
+
+        for node in 0..self.world.scenario.nodes {
+            match self.plan.bottleneck {
+                Bottleneck::Links => {
+                    let conditions = Conditions { delay: 15 * MILLIS, bytes_per_second, largest_bytes: None };
+                    self.world.set_conditions_around(node, conditions);
+                }
+                Bottleneck::Disks => self.world.node_mut(node).disk_bytes_per_second = bytes_per_second,
+                Bottleneck::Applying => self.world.node_mut(node).command_time = slowdown * SECONDS / CAPACITY,
+            }
+        }
+    }
+}
