@@ -6,14 +6,14 @@ use std::num::NonZeroU64;
 use bytes::Bytes;
 use kv_store::{Command, LeaseId};
 
-use crate::checkers::serving;
+use crate::checkers::serving::{self, Purpose};
 use crate::coverage::Count;
 use crate::healthy::converge;
 use crate::network::Conditions;
 use crate::scenario::{Bottleneck, LoadPlan};
 use crate::time::{MILLIS, SECONDS, Time};
 use crate::world::World;
-use crate::world::crowd::{Habits, Purpose};
+use crate::world::crowd::Habits;
 
 /// How many writes a second pass the bottleneck.
 const CAPACITY: u64 = 50;

@@ -12,11 +12,12 @@
 //! | `reconnect` | measures a thousand clients that log in to raftd at once |
 //! | `curves` | measures raftd alone while one quantity grows |
 //! | `results`, `setting` | the stored results, with machine and versions |
-//! | `page`, `sections`, `overload_sections`, `table`, `plot` | `docs/reference/benchmarks.md`, its tables and its charts |
+//! | `page`, `sections`, `overload_sections`, `block`, `table`, `plot` | `docs/reference/benchmarks.md`, its tables and its charts |
 //! | `readme` | the README's table |
 //!
 //! The load comes from separate programs, mostly from `tests/bench/load`: no client is linked here.
 
+mod block;
 mod curves;
 mod loads;
 mod measure;

@@ -1,10 +1,10 @@
 //! What the page shows of the parts in which clients ask for too much: `overload` and `reconnect`.
 
+use super::block::Block;
 use super::overload::{Bottleneck, LOADS_PERCENT, RECOVERY_LIMIT};
 use super::plot::{Scale, draw_bars};
 use super::reconnect::CLIENTS;
 use super::results::{ONLY_STEP, Section};
-use super::sections::Block;
 use super::system::System;
 use super::table::{Bars, Unit, markdown};
 

@@ -4,8 +4,9 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 
+use super::block::Block;
 use super::results::{Results, Section};
-use super::sections::{Block, blocks};
+use super::sections::blocks;
 use super::setting::Setting;
 use super::table::number;
 

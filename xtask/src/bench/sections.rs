@@ -1,5 +1,6 @@
 //! What the page shows of each part. The prose says how a figure was measured, and never how it came out: it has to hold for every run.
 
+use super::block::Block;
 use super::curves::{self, Curve};
 use super::loads::{FLOOR, SATURATED, SINGLE};
 use super::overload_sections::{OVERLOAD_METHOD, RECONNECT_METHOD, overload, reconnect};
@@ -8,14 +9,6 @@ use super::plot::{Line, Scale, draw, draw_bars};
 use super::results::{ONLY_STEP, Section, median};
 use super::system::System;
 use super::table::{Bars, Row, Unit, comparison, markdown, number, whole_number};
-
-/// A piece of a section.
-pub(crate) enum Block {
-    /// A paragraph or a table.
-    Text(String),
-    /// In SVG. A section has at most one.
-    Chart(String),
-}
 
 /// The section of a part, without its heading.
 pub(crate) fn blocks(part: Part, section: &Section) -> Vec<Block> {

@@ -3,16 +3,35 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
+use kv_client::Error;
 use raft_core::Payload;
 
 use super::Verdict;
 use super::ledger::Ledger;
 use crate::envelope;
 use crate::time::{MILLIS, SECONDS, Time};
-use crate::world::crowd::{EndedWrite, Purpose};
 
 /// For so long all writes at a server may fail before it must say so.
 const UNNOTICED_FOR: Time = 11 * SECONDS;
+
+/// Why a write is offered.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    Load,
+    /// The occasional write of another client.
+    Bystander,
+    Renewal,
+}
+
+#[derive(Debug)]
+pub(crate) struct EndedWrite {
+    pub(crate) purpose: Purpose,
+    pub(crate) began: Time,
+    pub(crate) ended: Time,
+    pub(crate) node: usize,
+    /// `None` if the store has replied.
+    pub(crate) error: Option<Error>,
+}
 
 /// All writes that began in `period` have succeeded.
 pub(crate) fn check_served<'a>(writes: impl IntoIterator<Item = &'a EndedWrite>, period: &Range<Time>) -> Verdict {

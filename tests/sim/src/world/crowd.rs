@@ -15,6 +15,7 @@ use raft_net::{Frame, FrameKind};
 use raft_node::{ConnectionId, Serves};
 
 use super::{Event, Owner, World};
+use crate::checkers::serving::{EndedWrite, Purpose};
 use crate::checkers::writes::WriteId;
 use crate::envelope;
 use crate::node::{ProcessEvent, address_of, index_at};
@@ -48,15 +49,6 @@ struct Program {
     connection: ConnectionId,
 }
 
-/// Why a write is offered.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Purpose {
-    Load,
-    /// The occasional write of another client.
-    Bystander,
-    Renewal,
-}
-
 #[derive(Debug)]
 struct Write {
     call: Call,
@@ -74,16 +66,6 @@ struct Write {
 enum Wait {
     Response,
     Pause,
-}
-
-#[derive(Debug)]
-pub(crate) struct EndedWrite {
-    pub(crate) purpose: Purpose,
-    pub(crate) began: Time,
-    pub(crate) ended: Time,
-    pub(crate) node: usize,
-    /// `None` if the store has replied.
-    pub(crate) error: Option<Error>,
 }
 
 impl Crowd {
