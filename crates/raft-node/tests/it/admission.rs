@@ -90,6 +90,19 @@ fn urgent_commands_and_other_senders_overtake_a_queue() {
 }
 
 #[test]
+fn a_crowd_and_larger_commands_do_not_starve_each_other() {
+    let (mut cluster, _) = stalled();
+    propose(&mut cluster, 0, Class::Ordinary, 140_000);
+    let large = [1, 2].map(|session| propose(&mut cluster, session, Class::Ordinary, 60_000));
+    let crowd: Vec<_> = (3..23).map(|session| propose(&mut cluster, session, Class::Ordinary, 20_000)).collect();
+
+    cluster.heal();
+    let expected = [crowd[0], large[0], crowd[1], crowd[8], large[1], crowd[12]];
+    let places = expected.map(|request| applied_at(&cluster.wait_for_answer(request)));
+    assert!(places.is_sorted(), "{places:?}");
+}
+
+#[test]
 fn a_small_command_may_follow_one_that_fills_the_window() {
     let (mut cluster, leader) = stalled();
     for (session, size_bytes) in [(1, 200_000), (1, 200_000), (2, 100)] {

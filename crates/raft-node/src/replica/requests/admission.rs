@@ -96,7 +96,7 @@ impl Admission {
             self.queue.push(now, command);
         }
 
-        if may_go(self.queue.first()?) { self.queue.pop(now) } else { None }
+        self.queue.pop_if(now, may_go)
     }
 
     /// Refuses the commands that have waited too long for `window`.

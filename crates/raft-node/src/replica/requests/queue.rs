@@ -2,6 +2,9 @@
 //!
 //! Urgent commands go first. Each other sender has a *lane*, and the lanes get equal shares of the cost (fair queueing,
 //! Demers, Keshav and Shenker 1989). So a client that writes little hardly waits for one that writes much.
+//!
+//! A crowd of senders with one command each would overtake a larger command forever. So a quarter of the cost goes to the
+//! lanes that were overtaken, oldest first.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -18,6 +21,9 @@ const MAX_STANDSTILL: Duration = Duration::from_secs(3);
 /// Some twenty small commands.
 const NEXT_UP_COST: u64 = 16 << 10;
 
+/// For each byte that goes out of turn, so many go in turn.
+const IN_TURN_FACTOR: u64 = 3;
+
 /// A session and an origin.
 type Sender = (u64, u64);
 /// The share that a lane will have had after its first command, and a number that breaks ties.
@@ -32,6 +38,13 @@ pub(super) struct Queue {
     /// What each lane would have had by now, if all were served at the same time. A new one begins there.
     share: u64,
     last_turn: u64,
+
+    /// The same turns, by their numbers.
+    by_age: BTreeMap<u64, Sender>,
+    /// The highest number of a turn that was taken.
+    youngest_served: u64,
+    /// What must go in turn before another overtaken lane is served.
+    owed_cost: u64,
 }
 
 #[derive(Debug)]
@@ -68,6 +81,7 @@ impl Queue {
         self.last_turn += 1;
         let turn = (share.saturating_add(first.ticket.cost), self.last_turn);
         self.turns.insert(turn, sender);
+        self.by_age.insert(self.last_turn, sender);
         self.lanes.insert(sender, Lane { commands, turn, moved_at: now });
     }
 
@@ -94,18 +108,45 @@ impl Queue {
         next_up
     }
 
-    pub(super) fn pop(&mut self, now: Instant) -> Option<QueuedCommand> {
+    /// Takes the next command, if it `may_go`.
+    pub(super) fn pop_if(&mut self, now: Instant, may_go: impl Fn(&QueuedCommand) -> bool) -> Option<QueuedCommand> {
+        if !may_go(self.first()?) {
+            return None;
+        }
         if let Some(urgent) = self.urgent.pop_front() {
             return Some(urgent);
         }
 
-        let ((share, _), sender) = self.turns.pop_first()?;
-        let mut commands = self.lanes.remove(&sender)?.commands;
-        let first = commands.pop_front()?;
+        if let Some(overtaken) = self.overtaken().filter(|command| may_go(command)) {
+            let command = self.serve(now, sender_of(overtaken))?;
+            self.owed_cost = command.ticket.cost * IN_TURN_FACTOR;
+            return Some(command);
+        }
 
+        let command = self.serve(now, sender_of(self.first()?))?;
+        self.owed_cost = self.owed_cost.saturating_sub(command.ticket.cost);
+        Some(command)
+    }
+
+    /// The command that may go out of turn.
+    fn overtaken(&self) -> Option<&QueuedCommand> {
+        let (number, sender) = self.by_age.first_key_value()?;
+
+        let is_due = self.owed_cost == 0 && *number < self.youngest_served;
+        self.lanes.get(sender)?.commands.front().filter(|_| is_due)
+    }
+
+    fn serve(&mut self, now: Instant, sender: Sender) -> Option<QueuedCommand> {
+        let Lane { mut commands, turn: turn @ (share, number), .. } = self.lanes.remove(&sender)?;
+        self.turns.remove(&turn);
+        self.by_age.remove(&number);
+        self.youngest_served = self.youngest_served.max(number);
+
+        let first = commands.pop_front()?;
         let senders = self.lanes.len() as u64 + 1;
         self.share = self.share.saturating_add(first.ticket.cost.div_ceil(senders));
         self.line_up(now, share.max(self.share), commands);
+
         Some(first)
     }
 
@@ -135,6 +176,7 @@ impl Queue {
 
         for (_, lane) in self.lanes.extract_if(.., |_, lane| lane.commands.is_empty()) {
             self.turns.remove(&lane.turn);
+            self.by_age.remove(&lane.turn.1);
         }
         taken
     }
