@@ -23,6 +23,8 @@ pub enum Trouble {
     NotApplying(Duration),
     /// Entries have waited so long without any commit.
     NotCommitting(Duration),
+    /// It still lacks an entry that the leader had so long ago.
+    BehindLeader(Duration),
     /// All commands of its clients have failed for so long, the last one for this reason.
     CommandsFail(Duration, Failure),
 }
@@ -52,6 +54,11 @@ impl fmt::Display for Trouble {
             Self::NotCommitting(stall) => {
                 write!(f, "entries are waiting, and none has committed for {} s; {CHECK_HARDWARE}", stall.as_secs())
             }
+            Self::BehindLeader(lag) => write!(
+                f,
+                "the log is {} s behind the leader's; check this node's disk and its link to the leader, or write less",
+                lag.as_secs()
+            ),
             Self::CommandsFail(lasted, failure) => {
                 write!(f, "all writes have failed for {} s ({failure}); {CHECK_HARDWARE}", lasted.as_secs())
             }

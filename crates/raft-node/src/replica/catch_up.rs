@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use raft_core::{Instant, LogIndex, LogPosition, NodeId, Raft, Term};
 
+use super::lag::Lag;
 use super::shared::Shared;
 use crate::observe::event::{CatchUp, NodeEvent};
 
@@ -34,6 +35,8 @@ pub(super) struct CatchUps {
     leader_log: (Term, LogIndex),
     /// While entries wait to be committed here: the commit index, and since when it has not advanced.
     waiting: Option<(LogIndex, Instant)>,
+    /// How long the leader's entries take to be committed here.
+    pub(super) commit_lag: Lag,
 }
 
 /// The times of a transfer.
@@ -161,6 +164,12 @@ impl CatchUps {
         let is_waiting = commit < raft.log().last_index() || (term == raft.term() && commit < of_leader);
         let unchanged = self.waiting.filter(|(known, _)| *known == commit);
         self.waiting = is_waiting.then(|| unchanged.unwrap_or((commit, now)));
+
+        if term == raft.term() {
+            self.commit_lag.observe(now, commit, of_leader);
+        } else {
+            self.commit_lag = Lag::default();
+        }
     }
 
     /// For how long entries have waited without any commit, if that is too long.

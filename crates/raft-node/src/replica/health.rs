@@ -12,8 +12,8 @@ use crate::messages::answer::{Answer, Failure};
 use crate::observe::event::NodeEvent;
 use crate::observe::trouble::Trouble;
 
-/// By this lag of the state machine, most clients have given up.
-const MAX_APPLY_LAG: Duration = Duration::from_secs(5);
+/// By this lag of the log or the state machine, most clients have given up.
+const MAX_LAG: Duration = Duration::from_secs(5);
 /// For so long all commands may fail. The onset of an overload takes less.
 const MAX_FAILING: Duration = Duration::from_secs(8);
 /// Failures are forgotten after a little more than the usual timeout. Otherwise a server that a load balancer has
@@ -113,6 +113,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     pub fn trouble(&self) -> Option<Trouble> {
         let now = self.shared.now;
         let lag = self.shared.apply_lag.at(now);
+        let commit_lag = self.catch_ups.commit_lag.at(now);
 
         if self.is_restoring() {
             Some(Trouble::Restoring)
@@ -122,10 +123,12 @@ impl<M: StateMachine, W> Replica<M, W> {
             Some(Trouble::NoState)
         } else if self.leader().is_none() {
             Some(Trouble::NoLeader)
-        } else if lag >= MAX_APPLY_LAG {
+        } else if lag >= MAX_LAG {
             Some(Trouble::NotApplying(lag))
         } else if let Some(stall) = self.commit_stall() {
             Some(Trouble::NotCommitting(stall))
+        } else if commit_lag >= MAX_LAG {
+            Some(Trouble::BehindLeader(commit_lag))
         } else {
             self.health.own_commands.failing(now).or(self.health.all_commands.failing(now))
         }

@@ -8,7 +8,6 @@
 //! Requests and messages are taken one by one. [`Replica::flush`] makes one batch of those that arrived together: one
 //! AppendEntries per follower, one write, one read index.
 
-mod apply_lag;
 mod catch_up;
 mod clients;
 mod cluster_clock;
@@ -20,6 +19,7 @@ mod formation;
 mod health;
 mod hold;
 mod inputs;
+mod lag;
 mod leader_changes;
 mod log_copy;
 mod log_repair;

@@ -13,9 +13,9 @@ use raft_core::{
 };
 
 use super::ReplicaConfig;
-use super::apply_lag::ApplyLag;
 use super::cluster_clock::ClusterClock;
 use super::hold::{Delayed, Holds};
+use super::lag::Lag;
 use super::pending::RequestId;
 use crate::disk::jobs::DiskJob;
 use crate::messages::answer::{Answer, Failure, Leadership};
@@ -44,7 +44,7 @@ pub(super) struct Shared {
     /// The last entry applied to the state machine.
     pub(super) applied: LogIndex,
     pub(super) applied_stamp: ClusterTime,
-    pub(super) apply_lag: ApplyLag,
+    pub(super) apply_lag: Lag,
     /// The feature level of the entries after it.
     pub(super) applied_level: u32,
     /// The entry after that is applied in part, so the state is that of no index.
@@ -113,7 +113,7 @@ impl Shared {
             formed,
             applied,
             applied_stamp: ClusterTime::default(),
-            apply_lag: ApplyLag::default(),
+            apply_lag: Lag::default(),
             applied_level: 0,
             is_between_slices: false,
             restoring: None,

@@ -106,7 +106,7 @@ fn member(NodeSample { status, is_contested, .. }: &NodeSample) -> Option<&'stat
 fn caught_up(NodeSample { metrics, .. }: &NodeSample) -> Option<String> {
     if metrics.lag_entries > MAX_LAG_ENTRIES {
         Some(format!("{} committed entries are not applied yet", metrics.lag_entries))
-    } else if let Some(trouble @ Trouble::NotApplying(_)) = metrics.trouble {
+    } else if let Some(trouble @ (Trouble::NotApplying(_) | Trouble::BehindLeader(_))) = metrics.trouble {
         Some(trouble.to_string())
     } else {
         (!metrics.has_applied_current_term).then(|| "no entry of the current term is applied yet".to_owned())
@@ -164,6 +164,10 @@ mod tests {
         assert_eq!(failed(|node| node.metrics.trouble = Some(FAILING)), "commits: NoConsensus");
         assert_eq!(
             failed(|node| node.metrics.trouble = Some(Trouble::NotApplying(Duration::MAX))),
+            "caught_up: NoConsensus"
+        );
+        assert_eq!(
+            failed(|node| node.metrics.trouble = Some(Trouble::BehindLeader(Duration::MAX))),
             "caught_up: NoConsensus"
         );
         assert_eq!(failed(|node| node.status.is_removed = true), "member: NoState");

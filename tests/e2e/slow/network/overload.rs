@@ -86,3 +86,20 @@ fn the_excess_is_refused_and_the_others_are_served() {
         }
     });
 }
+
+#[test]
+fn a_follower_that_cannot_keep_up_is_not_ready() {
+    Sites::run(3, |sites| {
+        sites.start_voters(&[1, 2, 3], &WORLD_TIMERS);
+        sites.hosts().set_links(&[1, 2], &[3], NARROW);
+
+        for number in 0..200 {
+            assert!(!put_over_http(&number.to_string()));
+        }
+        until(|| get(&endpoint(3), "/readyz").unwrap(), |(_, body)| body.contains("s behind the leader's"));
+        assert_eq!(get(&endpoint(2), "/readyz").unwrap().0, 200);
+
+        sites.hosts().set_links(&[1, 2], &[3], Link::with_round_trip(Duration::from_millis(10)));
+        until(|| get(&endpoint(3), "/readyz").unwrap(), |(status, _)| *status == 200);
+    });
+}

@@ -1,4 +1,5 @@
-//! How far the state machine is behind the log, in time. A number of entries says little, as one may take a second.
+//! How far a state machine or a follower is behind what is committed, in time. A number of entries says little, as one may
+//! take a second.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -11,25 +12,25 @@ const MARK_INTERVAL: Duration = Duration::from_millis(100);
 const MAX_MARKS: usize = 1_024;
 
 #[derive(Debug, Default)]
-pub(super) struct ApplyLag {
-    /// Commit indices that are not applied yet, with the times at which they were reached.
+pub(super) struct Lag {
+    /// Commit indices that are not reached yet, with the times at which they became known.
     marks: VecDeque<(LogIndex, Instant)>,
 }
 
-impl ApplyLag {
-    pub(super) fn observe(&mut self, now: Instant, applied: LogIndex, commit: LogIndex) {
-        while self.marks.pop_front_if(|(index, _)| *index <= applied).is_some() {}
+impl Lag {
+    pub(super) fn observe(&mut self, now: Instant, reached: LogIndex, commit: LogIndex) {
+        while self.marks.pop_front_if(|(index, _)| *index <= reached).is_some() {}
 
         let is_due = match self.marks.back() {
             Some((index, at)) => commit > *index && now.since(*at) >= MARK_INTERVAL,
-            None => commit > applied,
+            None => commit > reached,
         };
         if is_due && self.marks.len() < MAX_MARKS {
             self.marks.push_back((commit, now));
         }
     }
 
-    /// When the oldest entry that is not applied was committed.
+    /// When the oldest entry that is not reached was committed.
     pub(super) fn since(&self) -> Option<Instant> {
         self.marks.front().map(|(_, at)| *at)
     }
