@@ -160,6 +160,13 @@ impl Error {
         self.maybe_applied
     }
 
+    /// Whether the write was refused because of the load. A refusal by the store, such as for too many leases, outlasts that.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_shed(&self) -> bool {
+        self.kind() == ErrorKind::Overloaded && self.refusal().is_none() && !self.maybe_applied
+    }
+
     /// Whether a retry of the operation cannot apply it twice and may succeed: nothing was applied, and the cause is temporary.
     #[must_use]
     pub const fn is_retry_safe(&self) -> bool {

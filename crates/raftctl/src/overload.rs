@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use kv_client::{Error, ErrorKind};
+use kv_client::Error;
 use tokio::time::{Instant, sleep};
 
 const PAUSE: Duration = Duration::from_secs(1);
@@ -15,13 +15,8 @@ pub(crate) async fn outlast<T, F: Future<Output = Result<T, Error>>>(write: impl
 
     loop {
         match write().await {
-            Err(error) if is_shed(&error) && began.elapsed() < PATIENCE => sleep(PAUSE).await,
+            Err(error) if error.is_shed() && began.elapsed() < PATIENCE => sleep(PAUSE).await,
             result => return result,
         }
     }
-}
-
-/// A refusal by the store, such as for too many leases, does not end with the load.
-fn is_shed(error: &Error) -> bool {
-    error.kind() == ErrorKind::Overloaded && error.refusal().is_none() && !error.maybe_applied()
 }

@@ -13,7 +13,7 @@
 //! reject a token lower than the highest it has seen. If the resource is a key of this store, compare the holder's key in the
 //! same transaction ([`Lock::guard`]): then the store itself does nothing for a former holder.
 
-use std::pin::pin;
+use std::pin::{Pin, pin};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -32,6 +32,8 @@ use crate::watch::transport::V1;
 
 /// The pause before a waiting client lists the queue again, after a temporary error.
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
+/// The pause before a write is repeated that was refused because of overload.
+const OVERLOAD_PAUSE: Duration = Duration::from_millis(500);
 
 /// A lock that is held until it is released or lost. Dropped without [`Lock::release`], it is free once its lease expires.
 #[derive(Debug)]
@@ -82,13 +84,16 @@ impl Client {
         ttl: Duration,
         give_up: impl Future<Output = ()>,
     ) -> Result<Option<Lock>, Error> {
-        let lease = KeptLease::grant(self, ttl).await?;
+        let mut give_up = pin!(give_up);
+        let lease = until_admitted(|| KeptLease::grant(self, ttl), give_up.as_mut()).await?;
+
         let key = [name, format!("/{:016x}", lease.id.0).as_bytes()].concat();
         let key = Bytes::from(key);
         let options = SetOptions::on_lease(lease.id).only_if_absent();
-        let token = self.set_with(key.clone(), value, options).await?.revision;
+        let claim = || self.set_with(key.clone(), value.clone(), options);
+        let token = until_admitted(claim, give_up.as_mut()).await?.revision;
+
         let lock = Lock { client: self.clone(), lease, key, token };
-        let mut give_up = pin!(give_up);
         while let Some((before, revision)) = lock.predecessor(name).await? {
             tokio::select! {
                 () = self.wait_for_delete(before, revision.next()) => {}
@@ -134,6 +139,23 @@ impl Client {
         let details = self.get_with_expiry(key.clone(), Consistency::Linearizable).await?.details.unwrap_or_default();
         let lease = details.expiries.first().copied().flatten().and_then(|expiry| expiry.lease);
         Ok(lease.is_some_and(|lease| lease.0.get() == named.cast_unsigned()))
+    }
+}
+
+/// Repeats a write while it is refused because of overload, until `give_up` is ready.
+async fn until_admitted<T, F: Future<Output = Result<T, Error>>>(
+    write: impl Fn() -> F,
+    mut give_up: Pin<&mut impl Future<Output = ()>>,
+) -> Result<T, Error> {
+    loop {
+        let refusal = match write().await {
+            Err(error) if error.is_shed() => error,
+            result => return result,
+        };
+
+        if tokio::time::timeout(OVERLOAD_PAUSE, &mut give_up).await.is_ok() {
+            return Err(refusal);
+        }
     }
 }
 
@@ -251,9 +273,7 @@ impl KeptLease {
         let requested = Instant::now();
         let id = client.grant_lease(ttl).await?.result.id;
         let (report, expires) = watch::channel(Some(requested + ttl));
-        // A leader that has vanished must not use up the time in which its successor could renew the lease.
-        let client = Client { first_attempt_limit: Some(ttl / 8), ..client.clone() };
-        let keeper = tokio::spawn(keep_alive(client, id, ttl, requested, report));
+        let keeper = tokio::spawn(keep_alive(client.clone(), id, ttl, requested, report));
         Ok(Self { id, expires, keeper })
     }
 }
@@ -273,8 +293,8 @@ async fn keep_alive(
         let requested = Instant::now();
         // When the lease expires the lock is lost, whatever is in progress.
         let left = (renewed + ttl).saturating_duration_since(requested);
-        match tokio::time::timeout(left, client.keep_alive(id)).await {
-            Ok(Ok(_)) => {
+        match tokio::time::timeout(left, renew(&client, id, ttl / 8)).await {
+            Ok(Ok(())) => {
                 renewed = requested;
                 due = renewed + ttl / 3;
                 expires.send_replace(Some(renewed + ttl));
@@ -287,6 +307,21 @@ async fn keep_alive(
         }
     }
     expires.send_replace(None);
+}
+
+/// Renews a lease once. A leader that is silent for `patience` may have vanished, or only be overloaded. So one request
+/// then looks for its successor, while a second one waits.
+async fn renew(client: &Client, id: LeaseId, patience: Duration) -> Result<(), Error> {
+    let searching = Client { first_attempt_limit: Some(patience), ..client.clone() };
+    let waiting = async {
+        sleep(patience).await;
+        client.keep_alive(id).await
+    };
+
+    tokio::select! {
+        renewal = searching.keep_alive(id) => renewal.map(drop),
+        Ok(_) = waiting => Ok(()),
+    }
 }
 
 /// Whether an error is temporary and says nothing about the lease.

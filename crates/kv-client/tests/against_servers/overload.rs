@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use kv_client::{Client, ErrorKind, MAX_IN_FLIGHT};
+use kv_store::api::RequestErrorKind;
 use tokio::task::JoinSet;
 
 use crate::fake::{Cluster, Reaction, patient};
@@ -42,4 +43,35 @@ async fn writes_that_fill_a_connection_leave_room_for_renewals_and_reads() {
     let refused = client.within(Duration::from_secs(3)).set("k", "v").await.unwrap_err();
     assert_eq!((refused.kind(), refused.maybe_applied()), (ErrorKind::Overloaded, false));
     assert!(writes.try_join_next().is_none());
+}
+
+#[tokio::test]
+async fn a_lock_waits_until_its_writes_are_admitted() {
+    let server = Cluster::new(1).server(1).await;
+    let client = patient([server.address.as_str()]);
+    let refusal = || Reaction::Fail(RequestErrorKind::Overloaded);
+    let ttl = Duration::from_secs(60);
+
+    server.script([refusal()]);
+    let given_up = client.lock_unless(b"jobs", "me".into(), ttl, async {}).await.unwrap_err();
+    assert_eq!(given_up.kind(), ErrorKind::Overloaded);
+
+    server.script([refusal(), Reaction::Answer, refusal()]);
+    client.lock("jobs", "me", ttl).await.unwrap();
+    assert_eq!(server.left_of_script(), 0);
+}
+
+#[tokio::test]
+async fn a_lock_is_renewed_by_a_server_that_needs_longer_than_an_attempt() {
+    let cluster = Cluster::new(1);
+    let server = cluster.server(1).await;
+    let lock = patient([server.address.as_str()]).lock("jobs", "me", Duration::from_secs(8)).await.unwrap();
+    let writes = cluster.state().envelopes.len();
+
+    server.script(vec![Reaction::Needs(Duration::from_secs(25)); 10_000]);
+    let mut polls = tokio::time::interval(Duration::from_millis(5));
+    while cluster.state().envelopes.len() == writes {
+        assert!(!lock.is_lost());
+        polls.tick().await;
+    }
 }

@@ -77,7 +77,7 @@ impl Locked {
 
     async fn acquire(&self, session: &Session, signals: &mut Signals) -> Result<Lock, CommandError> {
         let mut reason = format!("the lock {} is held by another client", printable(&self.name));
-        // It is polled only while another client is ahead.
+        // It is polled only while another client is ahead, or the cluster is overloaded.
         let give_up = async {
             let mut progress = Progress::begin();
             progress.show(&format!("waiting for the lock {}", printable(&self.name)));

@@ -28,8 +28,8 @@ pub(super) const COMMANDS: &[Spec] = &[
     Spec {
         name: "health",
         summary: "check that the cluster serves linearizable reads and commits writes",
-        notes: "Exit code 0 if a linearizable read succeeds within --timeout, whatever --read is, and no write\n\
-                has waited for five seconds without a commit; else the code of the failure. It writes nothing.\n\
+        notes: "Exit code 0 if a linearizable read succeeds within --timeout, whatever --read is, and the node\n\
+                is not stalled, behind or failing all writes; else the code of the failure. It writes nothing.\n\
                 For health probes: `status` also succeeds without a leader.",
         examples: &["health"],
         parse: |_| Ok(Box::new(CheckHealth)),
