@@ -18,6 +18,9 @@ const MAX_PROPOSALS: usize = 4;
 const MAX_ENTRIES: usize = 2 * MAX_PROPOSALS;
 /// With this many entries uncommitted, the open batch grows instead of being sealed. Larger batches cost less for each command.
 const MAX_SMALL_BATCHES: usize = 2;
+/// The budget is what the log commits in this time. It is well above the time of a commit between continents.
+const BUDGET_TIME: Duration = Duration::from_secs(1);
+const LEAST_BUDGET_BYTES: usize = 128 << 10;
 /// The pause before a proposal or a read is repeated.
 const RETRY_AFTER: Duration = Duration::from_millis(10);
 /// Clients should not wait forever for a log that takes nothing. Their connections end, which leaves the outcome open.
@@ -45,6 +48,9 @@ pub enum Request {
 struct Batch {
     last_part: u64,
     proof: Proof,
+    sealed_at: Duration,
+    /// Its size, with that of the batches that were before it then.
+    queued_bytes: usize,
 }
 
 #[derive(Debug)]
@@ -54,6 +60,8 @@ pub(crate) struct Batches {
     entries: VecDeque<Bytes>,
     /// Of the entries.
     size_bytes: usize,
+    /// Beyond this size, bulk writers are paced.
+    budget_bytes: usize,
     /// The batches that they belong to.
     uncommitted: VecDeque<Batch>,
     /// The last part of the last batch that is committed.
@@ -75,6 +83,7 @@ impl Batches {
             applied,
             entries: VecDeque::new(),
             size_bytes: 0,
+            budget_bytes: LEAST_BUDGET_BYTES,
             uncommitted: VecDeque::new(),
             committed_part: applied.parts,
             proposed: applied.parts,
@@ -109,8 +118,12 @@ impl Batches {
         self.size_bytes
     }
 
+    pub(crate) const fn budget_bytes(&self) -> usize {
+        self.budget_bytes
+    }
+
     /// The number of the last part, whether it is applied or not.
-    fn sealed_parts(&self) -> u64 {
+    pub(crate) fn sealed_parts(&self) -> u64 {
         self.applied.parts + self.entries.len() as u64
     }
 
@@ -150,7 +163,12 @@ impl Batches {
         self.begin_waiting(now);
         self.size_bytes += entries.iter().map(Bytes::len).sum::<usize>();
         self.entries.extend(entries);
-        let batch = Batch { last_part: self.sealed_parts(), proof: self.proofs.begin(now) };
+        let batch = Batch {
+            last_part: self.sealed_parts(),
+            proof: self.proofs.begin(now),
+            sealed_at: now,
+            queued_bytes: self.size_bytes,
+        };
         self.uncommitted.push_back(batch);
     }
 
@@ -220,6 +238,17 @@ impl Batches {
         while let Some(batch) = self.uncommitted.pop_front_if(|batch| batch.last_part <= self.applied.parts) {
             self.committed_part = batch.last_part;
             self.proofs.complete(batch.proof, now);
+            self.adapt_budget(batch, now);
         }
+    }
+
+    fn adapt_budget(&mut self, committed: Batch, now: Duration) {
+        let took = now.saturating_sub(committed.sealed_at);
+        let measured = committed.queued_bytes as u128 * BUDGET_TIME.as_millis() / took.as_millis().max(1);
+        let measured_bytes = usize::try_from(measured).unwrap_or(usize::MAX);
+
+        // A low rate with quick commits shows a light load, and not a slow log.
+        let least_bytes = if took > BUDGET_TIME { LEAST_BUDGET_BYTES } else { self.budget_bytes };
+        self.budget_bytes = measured_bytes.max(least_bytes);
     }
 }

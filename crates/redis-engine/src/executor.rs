@@ -3,6 +3,7 @@
 mod discovery;
 mod ending;
 mod holding;
+mod pacing;
 mod reporting;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,6 +14,7 @@ use bytes::{Bytes, BytesMut};
 use redis_state::{Draft, Progress};
 
 use self::holding::Batch;
+use self::pacing::Pacing;
 use crate::batches::{Batches, Request};
 use crate::clients::{Client, Close, Closures, Delivery, Reason};
 use crate::commands;
@@ -69,6 +71,7 @@ pub struct Statistics {
 pub struct Executor {
     server: Server,
     batches: Batches,
+    pacing: Pacing,
     held: Held,
     logins: Vec<Login>,
     auditor: Auditor,
@@ -103,6 +106,7 @@ impl Executor {
         Self {
             server,
             batches,
+            pacing: Pacing::default(),
             held: Held::default(),
             logins: Vec::new(),
             auditor: Auditor::default(),
@@ -294,6 +298,8 @@ impl Executor {
     }
 
     fn run_requests(&mut self, credits: &mut Vec<Delivery>) {
+        let may_pace = self.resume_writers();
+
         // A round that can run nothing costs nobody a turn.
         if let Some(id) = self.interrupted.filter(|_| !self.is_log_behind()) {
             self.server.runnable.retain(|other| *other != id);
@@ -305,10 +311,8 @@ impl Executor {
         while !self.is_log_behind() {
             if !self.server.run_postponed() {
                 let Some(&id) = self.server.runnable.front() else { break };
-                if !self.server.run_next(id) {
-                    self.server.runnable.pop_front();
-                    credits.extend(self.auditor.credit(&mut self.server, id));
-                }
+                let is_paced = may_pace && self.is_over_budget();
+                credits.extend(self.run_request_of(id, is_paced));
             }
             self.logins.extend(self.server.login.take());
             if self.server.db.draft.is_large() {
@@ -322,24 +326,65 @@ impl Executor {
         self.interrupted = self.server.runnable.front().copied();
     }
 
+    /// Runs a request of the first runnable client, or ends its turn and returns its credit.
+    fn run_request_of(&mut self, id: ClientId, is_paced: bool) -> Option<Delivery> {
+        // Without credit, the rest of its pipeline stays in its socket.
+        if is_paced && self.pacing.must_wait(id) {
+            self.server.runnable.pop_front();
+            return None;
+        }
+
+        let open_bytes = self.server.db.draft.open_bytes();
+        if !self.server.run_next(id) {
+            self.server.runnable.pop_front();
+            return self.auditor.credit(&mut self.server, id);
+        }
+
+        if is_paced {
+            let written_bytes = self.server.db.draft.open_bytes().saturating_sub(open_bytes);
+            self.pacing.note_written(id, written_bytes, self.batches.sealed_parts() + 1);
+        }
+        None
+    }
+
+    /// Wakes the paced clients that may go on. Returns whether any may be paced in this round.
+    fn resume_writers(&mut self) -> bool {
+        // Only a full log stops the driver from reading, so pacing must end before its requests take too much memory.
+        let has_memory = self.undecoded_bytes(self.pacing.writers()) < self.max_backlog_bytes();
+        let may_pace = has_memory && self.server.stage == Stage::Serving;
+
+        let part = if may_pace && self.is_over_budget() { self.batches.reached().part } else { u64::MAX };
+        self.pacing.resume(part, &mut self.server.runnable);
+
+        may_pace
+    }
+
     // --- queries -------------------------------------------------------------------------------------------------
 
     /// Whether so much waits for its turn or its commit that the driver should read no more from connections.
     #[must_use]
     pub fn is_congested(&self) -> bool {
-        let max_backlog_bytes = self.server.settings.buffer_bytes / BACKLOG_SHARES;
         let has_backlog = self.interrupted.is_some() && self.server.stage.runs_requests();
-        self.is_log_behind() || (has_backlog && self.backlog_bytes() >= max_backlog_bytes)
+        self.is_log_behind() || (has_backlog && self.backlog_bytes() >= self.max_backlog_bytes())
+    }
+
+    const fn max_backlog_bytes(&self) -> usize {
+        self.server.settings.buffer_bytes / BACKLOG_SHARES
     }
 
     /// The size of the requests that wait for the next round.
     fn backlog_bytes(&self) -> usize {
         let waiting: BTreeSet<_> = self.server.runnable.iter().collect();
-        waiting
-            .into_iter()
-            .filter_map(|id| self.server.clients.all.get(id))
-            .map(|client| client.incoming.undecoded_bytes())
-            .sum()
+        self.undecoded_bytes(waiting.into_iter())
+    }
+
+    fn undecoded_bytes<'a>(&self, ids: impl Iterator<Item = &'a ClientId>) -> usize {
+        let clients = ids.filter_map(|id| self.server.clients.all.get(id));
+        clients.map(|client| client.incoming.undecoded_bytes()).sum()
+    }
+
+    fn is_over_budget(&self) -> bool {
+        self.batches.size_bytes() + self.server.db.draft.open_bytes() > self.batches.budget_bytes()
     }
 
     /// Whether so much waits for its commit that nothing is executed.

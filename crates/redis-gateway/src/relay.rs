@@ -7,6 +7,7 @@
 //! |---|---|
 //! | `follower` | the link as an upstream |
 //! | `leader` | the other end, which acts as many connections |
+//! | `outbox` | whose input goes next |
 //! | `gauge` | how much the link holds, which sizes the windows |
 //! | `silence` | when it counts as lost |
 //! | `frames` | the bytes on the link |
@@ -15,6 +16,7 @@ pub(crate) mod follower;
 mod frames;
 mod gauge;
 pub(crate) mod leader;
+mod outbox;
 mod silence;
 #[cfg(test)]
 mod tests;

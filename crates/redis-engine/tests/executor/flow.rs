@@ -103,3 +103,41 @@ fn another_client_goes_first_when_the_log_has_room_again() {
         assert_eq!(node.take(1), (8 * WRITES_PER_ENTRY).to_string());
     }
 }
+
+/// A pipeline of a megabyte.
+fn bulk() -> String {
+    Vec::from_iter((0..100).map(|key| format!("SET {key} {}", "v".repeat(10_000)))).join("; ")
+}
+
+/// Sends [`bulk`], and returns how many of its requests run before any commit.
+fn run_ahead(node: &mut Node) -> u64 {
+    let before = node.executor.statistics().commands;
+    node.send(0, &bulk());
+    node.executor.statistics().commands - before
+}
+
+#[test]
+fn a_bulk_writer_waits_while_the_others_run() {
+    let mut node = Node::new();
+    assert_eq!((run_ahead(&mut node), node.credit_bytes), (15, [0, 0]));
+
+    node.send(1, "GET other; INCR a; INCR a");
+    assert_eq!((node.executor.statistics().commands, node.executor.is_congested()), (18, false));
+
+    node.settle();
+    assert_eq!((node.take(0), node.take(1)), (["+OK"; 100].join(" "), "$-1 :1 :2".into()));
+}
+
+#[test]
+fn a_bulk_writer_runs_as_far_ahead_as_the_log_commits_in_a_second() {
+    let mut node = Node::new();
+    run_ahead(&mut node);
+    node.send(0, "FLUSHALL");
+    node.settle();
+    assert_eq!(run_ahead(&mut node), 100);
+
+    node.send(0, "FLUSHALL");
+    node.clock.now.update(|now| now + Duration::from_secs(4));
+    node.settle();
+    assert!((20..30).contains(&run_ahead(&mut node)));
+}

@@ -14,6 +14,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::frames::{self, Down, ENDING, MAX_PAYLOAD_BYTES, RELAY_MAGIC, Reader, Up, invalid};
 use super::gauge::{self, Gauge};
+use super::outbox::Outbox;
 use super::silence;
 use crate::clock::since_1970;
 use crate::node::{self, Node};
@@ -152,19 +153,31 @@ async fn send(
     shared: &Shared,
     stopping: &CancellationToken,
 ) -> io::Result<()> {
-    let Shared { mailboxes, gauge, advance, .. } = shared;
+    let Shared { mailboxes, gauge, advance, max_advance_bytes } = shared;
     let (mut arrived, mut out, mut heartbeats) = (Vec::new(), Vec::new(), gauge::heartbeats());
     let mut stopped = std::pin::pin!(stopping.cancelled());
     let mut is_stopping = false;
     let mut has_unannounced = false;
+    let mut outbox = Outbox::default();
+
     loop {
+        let has_room = outbox.size_bytes <= *max_advance_bytes;
         tokio::select! {
-            count = events.recv_many(&mut arrived, MAX_EVENTS) => if count == 0 {
-                return Ok(());
-            },
+            biased;
             () = &mut stopped, if !is_stopping => is_stopping = true,
             signal = gauge.next_signal(&mut heartbeats) => frames::put_signal(&Up::Heartbeat, signal, &mut out),
+            count = events.recv_many(&mut arrived, MAX_EVENTS), if has_room => if count == 0 && outbox.is_empty() {
+                return Ok(());
+            },
+            () = std::future::ready(()), if !outbox.is_empty() => {}
         }
+
+        outbox.exchange(&mut arrived);
+        // The announcement of the end must not overtake any input.
+        if is_stopping {
+            outbox.drain_into(&mut arrived);
+        }
+
         for (id @ ClientId(client), event) in arrived.drain(..) {
             let header = match event {
                 Event::Input(bytes) => {
