@@ -215,6 +215,12 @@ impl Attempts {
             RequestErrorKind::Denied | RequestErrorKind::Unauthenticated => {
                 Next::Failed(Error::denied_by(error).in_doubt(self.in_doubt))
             }
+            // What is in progress is its own earlier attempt.
+            RequestErrorKind::Conflict
+                if self.in_doubt && matches!(self.last_error, Some(AttemptError::NotInTime(_))) =>
+            {
+                Next::Retry(RetryTarget::Same)
+            }
             RequestErrorKind::Conflict => failed(ErrorKind::Conflict, error, self.in_doubt),
             RequestErrorKind::Compacted { oldest } => Next::Failed(Error::compacted(error.message, oldest)),
             RequestErrorKind::NotElected => failed(ErrorKind::Timeout, error, self.in_doubt),

@@ -42,6 +42,8 @@ pub(crate) enum Reaction {
     AfterTime(Duration),
     /// Does what it should, if it has this long for it. Otherwise it times out.
     Needs(Duration),
+    /// The same, but without that time it stays busy.
+    BusyFor(Duration),
     /// Answers only together with the next request, and after it.
     AnswerAfterNext,
     /// Sends bytes that are no frame.
@@ -281,7 +283,10 @@ async fn serve(stream: TcpStream, shared: Arc<Shared>) {
                 let error = RequestError { kind: RequestErrorKind::Timeout, message: "..".into(), maybe_applied: true };
                 codec.encode(frame_of(&Response { id: request.id, leader: None, body: Err(error) }), &mut out).unwrap();
             }
-            Reaction::Needs(_) => codec.encode(shared.respond(request, &frame.payload), &mut out).unwrap(),
+            Reaction::BusyFor(time) if u128::from(request.timeout_ms) < time.as_millis() => {}
+            Reaction::Needs(_) | Reaction::BusyFor(_) => {
+                codec.encode(shared.respond(request, &frame.payload), &mut out).unwrap()
+            }
             Reaction::CancelWatch(kind) => {
                 let reason = RequestError { kind, message: "as the script says".into(), maybe_applied: false };
                 let frames = shared.start_watch(request.id, &frame.payload).expect("the script expects a watch");

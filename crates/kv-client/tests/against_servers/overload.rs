@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use kv_client::{Client, ErrorKind, MAX_IN_FLIGHT};
-use kv_store::api::RequestErrorKind;
+use kv_store::api::{MemberChange, RequestErrorKind};
 use tokio::task::JoinSet;
 
-use crate::fake::{Cluster, Reaction, patient};
+use crate::fake::{Cluster, Reaction, bounded, patient};
 
 #[tokio::test]
 async fn a_write_gives_its_server_all_of_its_time_and_no_more() {
@@ -68,10 +68,21 @@ async fn a_lock_is_renewed_by_a_server_that_needs_longer_than_an_attempt() {
     let lock = patient([server.address.as_str()]).lock("jobs", "me", Duration::from_secs(8)).await.unwrap();
     let writes = cluster.state().envelopes.len();
 
-    server.script(vec![Reaction::Needs(Duration::from_secs(25)); 10_000]);
+    server.script(vec![Reaction::BusyFor(Duration::from_secs(25)); 100]);
     let mut polls = tokio::time::interval(Duration::from_millis(5));
     while cluster.state().envelopes.len() == writes {
         assert!(!lock.is_lost());
         polls.tick().await;
     }
+}
+
+#[tokio::test]
+async fn a_slow_change_does_not_conflict_with_its_own_retry() {
+    let server = Cluster::new(1).server(1).await;
+    let conflicts = vec![Reaction::Fail(RequestErrorKind::Conflict); 10_000];
+    server.script([vec![Reaction::Needs(Duration::MAX)], conflicts].concat());
+
+    let error = bounded([server.address.as_str()]).change_members(MemberChange::Remove { id: 3 }).await.unwrap_err();
+    assert_eq!((error.kind(), error.maybe_applied()), (ErrorKind::Timeout, true));
+    assert!(server.left_of_script() < 10_000);
 }
