@@ -160,8 +160,12 @@ fn a_retry_gets_the_reply_of_its_original_even_after_that_has_timed_out() {
 /// Such a disk is no bottleneck: it takes as long for a thousand commands as for one.
 #[test]
 fn the_window_opens_again_for_disks_whose_every_sync_is_slow() {
-    for period_ms in [200, 300, 700] {
+    for (period_ms, were_quick) in [(200, false), (700, false), (300, true), (500, true)] {
         let (mut cluster, leader) = stalled();
+        if were_quick {
+            cluster.propose_unflushed(leader, TIMEOUT);
+            sync_slowly(&mut cluster, Duration::from_millis(1));
+        }
 
         for _ in 0..12_000 / period_ms {
             for _ in 0..period_ms {
