@@ -248,13 +248,9 @@ async fn serve(stream: TcpStream, shared: Arc<Shared>) {
         };
         let request: Request = postcard::from_bytes(&frame.header).unwrap();
         if request.body == kv_store::protocol::disguise::PROBE {
-            if is_paused {
-                continue;
+            if !is_paused {
+                let _ = socket.write_all_buf(&mut answer_to_probe(&mut codec, request.id)).await;
             }
-            let mut out = BytesMut::new();
-            let response = Response { id: request.id, leader: None, body: Ok(ResponseBody::Unwatched) };
-            codec.encode(frame_of(&response), &mut out).unwrap();
-            let _ = socket.write_all_buf(&mut out).await;
             continue;
         }
         *shared.latest_timeout.lock().unwrap() = Duration::from_millis(request.timeout_ms.into());
@@ -314,6 +310,14 @@ async fn serve(stream: TcpStream, shared: Arc<Shared>) {
             return;
         }
     }
+}
+
+fn answer_to_probe(codec: &mut FrameCodec, id: u64) -> BytesMut {
+    let response = Response { id, leader: None, body: Ok(ResponseBody::Unwatched) };
+
+    let mut out = BytesMut::new();
+    codec.encode(frame_of(&response), &mut out).unwrap();
+    out
 }
 
 fn frame_of(response: &Response) -> Frame {
