@@ -23,7 +23,7 @@ pub(super) const STEPS: &[(&str, Step)] = &[
     ("lints of raft-net with peer", Step::Cargo("clippy -p raft-net --features peer -- -D warnings")),
     ("build of the simulator", Step::Cargo("build --profile sim -p raftd-sim -p raftd-model --bin sim --bin model")),
     // Shares of `cargo xtask sim` and `cargo xtask model`.
-    ("simulator", Step::Background("sim", "--seeds 1000 --twice 50 --quiet")),
+    ("simulator", Step::Background("sim", "--seeds 1500 --twice 50 --quiet")),
     ("model checker", Step::Background("model", "--states 400000")),
     ("tools for the page", Step::Npm("ci --no-audit --no-fund")),
     ("lints and types of the page", Step::Npm("run check")),
