@@ -83,7 +83,7 @@ impl ClientRequest {
         }
     }
 
-    /// Tells the clients of a gateway apart, which share its session.
+    /// Distinguishes the clients of a gateway, which share its session.
     pub(crate) fn origin_number(&self) -> u64 {
         self.origin.map_or(0, |origin| BuildHasherDefault::<DefaultHasher>::new().hash_one(origin))
     }

@@ -151,7 +151,7 @@ impl Raft {
         self.shared.links.note(process);
     }
 
-    /// Tells a leader what speaks against each follower as a transfer target.
+    /// Sets the handicap of each follower as a transfer target.
     #[doc(hidden)]
     pub fn note_handicaps(&mut self, handicap_of: impl Fn(NodeId) -> Handicap) {
         let Role::Leader(leader) = &mut self.role else { return };

@@ -4,7 +4,7 @@
 //! state is missing or behind reports that to the others, for as long as it lasts. The protocol weighs these reports
 //! whenever it chooses a transfer target.
 //!
-//! A leader that cannot answer gives way if another member can. If all are equally slow, it stays.
+//! A leader that cannot answer transfers leadership if another member can. If all are equally slow, it stays.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -20,10 +20,10 @@ use crate::observe::event::NodeEvent;
 const LEAST_REPORTED_LAG: Duration = Duration::from_millis(500);
 /// How long a report is valid. It is repeated four times meanwhile.
 const VALID_FOR: u32 = 2;
-/// The lag at which a leader gives way. A follower that is as slow has long said so by then.
+/// The lag at which a leader transfers leadership. A follower that is as slow has reported that by then.
 const GIVE_WAY_AT: u32 = 4;
 
-/// The pause between two attempts to give way.
+/// The pause between two attempts to transfer leadership.
 const TRANSFER_PAUSE: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Default)]
@@ -61,7 +61,7 @@ impl Succession {
         self.reports.retain(|id, _| shared.configuration().is_some_and(|members| members.member(*id).is_some()));
     }
 
-    /// Tells the protocol what speaks against each follower.
+    /// Passes the handicap of each follower to the protocol.
     pub(super) fn rank_followers(&self, shared: &mut Shared, is_disk_full: impl Fn(NodeId) -> bool) {
         let valid_from = shared.now.before(reported_lag(shared) * VALID_FOR);
         let Some(Formed { raft, .. }) = &mut shared.formed else { return };

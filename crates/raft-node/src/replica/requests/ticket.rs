@@ -37,7 +37,7 @@ impl Ticket {
 pub(in crate::replica) struct QueuedCommand {
     pub(in crate::replica) ticket: Ticket,
     pub(in crate::replica) command: Bytes,
-    /// Tells apart those who share a session: the clients of a gateway, or the followers.
+    /// Distinguishes those who share a session: the clients of a gateway, or the followers.
     pub(in crate::replica) origin: u64,
     pub(in crate::replica) route: Route,
     pub(in crate::replica) arrived: Instant,
