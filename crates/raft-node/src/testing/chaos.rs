@@ -15,6 +15,7 @@ use super::oracle::NewMachine;
 use super::rig::Step;
 use super::violation::{Violation, ViolationKind};
 use crate::machine::StateMachine;
+use crate::messages::answer::Failure;
 
 /// A run has so many periods, each with its own faults.
 const PERIODS: usize = 12;
@@ -22,6 +23,8 @@ const PERIODS: usize = 12;
 const PERIOD_STEPS: Range<u64> = 100..500;
 /// The most writes that a disk does after its power failure is planned.
 const MAX_WRITES_BEFORE_FAILURE: u64 = 12;
+/// Enough for an election.
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// What the runs of [`check`] have exercised.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -90,7 +93,28 @@ impl<M: StateMachine> Cluster<M> {
             self.heal();
             self.restart_all();
         }
+        self.converge()?;
+
+        self.check_service(new_command);
         self.converge()
+    }
+
+    /// Checks that each node, which has just reported no trouble, serves a command.
+    fn check_service(&mut self, new_command: &mut impl FnMut(u64) -> Bytes) {
+        for node in self.nodes() {
+            let command = new_command(self.draw());
+
+            // An election may have been in progress when the faults ended.
+            let answer = self.propose(node, command.clone()).or_else(|_| {
+                self.run_for(RETRY_PAUSE);
+                self.propose(node, command)
+            });
+
+            if let Some(failure) = answer.err().filter(|failure| *failure != Failure::TooLarge) {
+                let what = format!("{node} reports no trouble after the faults, but its commands fail: {failure}");
+                self.report(ViolationKind::Failure.finding(what));
+            }
+        }
     }
 
     fn take_random_step(&mut self, new_command: &mut impl FnMut(u64) -> Bytes) {

@@ -206,7 +206,10 @@ impl<M: StateMachine> Cluster<M> {
         self.rig.drain();
         self.restart_all();
         if !self.rig.run_until(|rig| rig.program.finding.is_some() || has_converged(rig)) {
-            let describe = |id| format!("{id} has applied {}", self.rig.replica(id).applied_index());
+            let describe = |id| match self.rig.replica(id).trouble() {
+                Some(trouble) => format!("{id} reports that {trouble}"),
+                None => format!("{id} has applied {}", self.rig.replica(id).applied_index()),
+            };
             let states: Vec<String> = self.rig.awake().map(describe).collect();
             let what = format!("the nodes do not converge within a minute without faults: {}", states.join(", "));
             self.report(ViolationKind::Failure.finding(what));
@@ -255,12 +258,12 @@ fn leader_of_majority<M: StateMachine>(rig: &Rig<Observer<M>>) -> Option<NodeId>
     rig.awake().find(|leader| follows(*leader, *leader) && has_majority(*leader))
 }
 
-/// Whether all nodes have applied the whole log of their leader.
+/// Whether all nodes have applied the whole log of their leader, and report no trouble.
 fn has_converged<M: StateMachine>(rig: &Rig<Observer<M>>) -> bool {
     let end = rig.agreed_leader().and_then(|leader| rig.replica(leader).raft()).map(|raft| raft.log().last_index());
     let has_all = |id| {
         let replica = rig.replica(id);
-        Some(replica.applied_index()) == end && !replica.is_quarantined() && !replica.is_restoring()
+        Some(replica.applied_index()) == end && replica.trouble().is_none()
     };
     rig.ids().into_iter().all(|id| rig.is_running(id) && has_all(id))
 }
