@@ -22,7 +22,8 @@ pub(super) struct Outbox {
 impl Outbox {
     /// Moves the events that must wait out of `events`, and appends those of the next round.
     pub(super) fn exchange(&mut self, events: &mut Vec<(ClientId, Event)>) {
-        for (id, event) in std::mem::take(events) {
+        let arrived = std::mem::replace(events, Vec::with_capacity(events.len()));
+        for (id, event) in arrived {
             if input_bytes(&event) <= LEAST_TURN_BYTES && !self.lanes.contains_key(&id) {
                 events.push((id, event));
             } else {

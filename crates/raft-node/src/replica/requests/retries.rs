@@ -1,16 +1,16 @@
 //! A retry adds no work: a copy of a command that is queued or in the log waits for the answer to that command (§6.3).
 
-use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
+use std::collections::HashMap;
+use std::collections::hash_map::Entry;
 
 use bytes::Bytes;
 
 use super::ticket::{QueuedCommand, Ticket};
 use crate::replica::pending::RequestId;
 
-/// The commands in progress, by session and sequence.
+/// The commands in progress, by session and sequence. Nothing depends on their order.
 #[derive(Debug, Default)]
-pub(super) struct Retries(BTreeMap<(u64, u64), Original>);
+pub(super) struct Retries(HashMap<(u64, u64), Original>);
 
 #[derive(Debug)]
 struct Original {
