@@ -222,7 +222,7 @@ pub enum NodeEvent {
     },
     /// This leader transfers its leadership, because its state machine is behind and that of a follower is not.
     #[non_exhaustive]
-    GivesWay {
+    LeaderLags {
         /// That follower.
         to: NodeId,
         /// How long a committed entry has waited here.
@@ -354,7 +354,7 @@ impl std::fmt::Display for NodeEvent {
                 "the state machine has the entries up to {found}, and the log does not continue there: serving no reads until the \
                  leader's snapshot has replaced its state"
             ),
-            Self::GivesWay { to, lag } => {
+            Self::LeaderLags { to, lag } => {
                 write!(f, "transferring the leadership to {to}: this node's state machine is {} s behind", lag.as_secs())
             }
             Self::CannotServe(trouble) => write!(f, "cannot serve clients: {trouble}"),

@@ -223,7 +223,7 @@ impl<M: StateMachine, W> Replica<M, W> {
 
         let sends_reports = |shared: &Shared, id| self.membership.link_version_of(shared, id) >= STATE_REPORTS_VERSION;
         self.succession.report_if_due(&mut self.shared);
-        self.succession.give_way_if_due(&mut self.shared, sends_reports);
+        self.succession.transfer_if_due(&mut self.shared, sends_reports);
 
         if self.machine.need() == Some(&Need::HigherLevel) {
             self.compare_states_soon();

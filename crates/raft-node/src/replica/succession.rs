@@ -21,7 +21,7 @@ const LEAST_REPORTED_LAG: Duration = Duration::from_millis(500);
 /// How long a report is valid. It is repeated four times meanwhile.
 const VALID_FOR: u32 = 2;
 /// The lag at which a leader transfers leadership. A follower that is as slow has reported that by then.
-const GIVE_WAY_AT: u32 = 4;
+const TRANSFER_AT: u32 = 4;
 
 /// The pause between two attempts to transfer leadership.
 const TRANSFER_PAUSE: Duration = Duration::from_secs(1);
@@ -76,9 +76,9 @@ impl Succession {
 
     /// Transfers the leadership if this leader cannot answer, and another member can. `sends_reports` is false for a
     /// member of an earlier release, whose silence proves nothing.
-    pub(super) fn give_way_if_due(&mut self, shared: &mut Shared, sends_reports: impl Fn(&Shared, NodeId) -> bool) {
+    pub(super) fn transfer_if_due(&mut self, shared: &mut Shared, sends_reports: impl Fn(&Shared, NodeId) -> bool) {
         let lag = shared.apply_lag.at(shared.now);
-        let can_answer = shared.is_state_usable() && lag < reported_lag(shared) * GIVE_WAY_AT;
+        let can_answer = shared.is_state_usable() && lag < reported_lag(shared) * TRANSFER_AT;
         if can_answer || shared.now < self.transfer_at || shared.is_transferring() {
             return;
         }
@@ -88,7 +88,7 @@ impl Succession {
             if !sends_reports(shared, to) || !self.is_far_ahead(shared, to, lag) {
                 return;
             }
-            shared.events.push(NodeEvent::GivesWay { to, lag });
+            shared.events.push(NodeEvent::LeaderLags { to, lag });
         } else if shared.handicap_of(to) == Handicap::NoState {
             return;
         }

@@ -55,7 +55,7 @@ fn a_leader_stays_if_the_others_are_about_as_slow() {
 }
 
 #[test]
-fn the_silence_of_an_earlier_release_is_no_reason_to_give_way() {
+fn the_silence_of_an_earlier_release_is_no_reason_for_a_transfer() {
     let mut cluster = durable();
     let [leader, followers @ ..] = cluster.nodes();
     for id in followers {
