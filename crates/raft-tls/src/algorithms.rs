@@ -4,9 +4,9 @@ use std::sync::{Arc, LazyLock};
 
 use p521::ecdsa::signature::Error;
 use p521::ecdsa::signature::hazmat::PrehashVerifier;
+use rustls::SignatureScheme;
 use rustls::crypto::{CryptoProvider, WebPkiSupportedAlgorithms};
 use rustls::pki_types::{AlgorithmIdentifier, InvalidSignature, SignatureVerificationAlgorithm, alg_id};
-use rustls::{NamedGroup, SignatureScheme};
 use sha2::{Digest, Sha256, Sha384, Sha512};
 
 pub(crate) type Algorithm = &'static dyn SignatureVerificationAlgorithm;
@@ -28,10 +28,6 @@ const ADDED: [(SignatureScheme, &[Algorithm]); 3] = [
 static PROVIDER: LazyLock<Arc<CryptoProvider>> = LazyLock::new(|| {
     #[allow(deprecated, reason = "ring has no post-quantum key exchange, and builds in seconds with any C compiler")]
     let mut provider = rustls::crypto::ring::default_provider();
-
-    // A dialer begins the key exchange in its first group, and P-384 costs both sides many times as much as the others.
-    provider.kx_groups.sort_by_key(|group| group.name() == NamedGroup::secp384r1);
-
     let WebPkiSupportedAlgorithms { all, mapping } = provider.signature_verification_algorithms;
     let (mut all, mut mapping) = (all.to_vec(), mapping.to_vec());
     // rustls takes only static tables. These are built once.
@@ -108,16 +104,5 @@ impl SignatureVerificationAlgorithm for Ecdsa {
             Hash::Sha384 => alg_id::ECDSA_SHA384,
             Hash::Sha512 => alg_id::ECDSA_SHA512,
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_slowest_key_exchange_is_the_last_choice() {
-        let groups: Vec<NamedGroup> = PROVIDER.kx_groups.iter().map(|group| group.name()).collect();
-        assert_eq!(groups, [NamedGroup::X25519, NamedGroup::secp256r1, NamedGroup::secp384r1]);
     }
 }
