@@ -27,6 +27,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("redis-gateway", &["raft-net", "redis-engine", "redis-script", "redis-state"]),
     ("redis-engine", &["redis-resp", "redis-script", "redis-state"]),
     ("redis-script", &["redis-resp"]),
+    ("raftd-admin", &["kv-service", "kv-store", "raft-core", "raft-net", "raft-node"]),
     ("raftd-syntax", &["raft-core"]),
     (
         "raftd-tools",
@@ -60,6 +61,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "redis-engine",
             "redis-gateway",
             "redis-state",
+            "raftd-admin",
             "raftd-syntax",
             "raftd-tools",
         ],

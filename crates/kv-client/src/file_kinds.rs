@@ -3,8 +3,16 @@
 /// How many bytes tell the kinds apart.
 pub const START_BYTES: u64 = 512;
 
+/// How the snapshot file of a node begins, and where it has the index of its last entry.
+const SNAPSHOT_FILE: &[u8] = b"raftdsnp";
+const SNAPSHOT_INDEX_AT: usize = 528;
+
 /// The first bytes of each kind, and what to do with it.
-const KINDS: [(&[u8], &str); 11] = [
+const KINDS: [(&[u8], &str); 12] = [
+    (
+        SNAPSHOT_FILE,
+        "it is the snapshot file of a node; if it is the backup of a program on `raft-node`, call `raft_node::restore`",
+    ),
     (b"\x28\xb5\x2f\xfd", "it is compressed with zstd; pipe it through `zstd -d`, and pass - as the file"),
     (b"\xfd7zXZ\0", "it is compressed with xz; pipe it through `xz -d`, and pass - as the file"),
     (b"BZh", "it is compressed with bzip2; pipe it through `bzip2 -d`, and pass - as the file"),
@@ -25,6 +33,13 @@ const TAR_MARK_AT: usize = 257;
 #[must_use]
 pub fn is_gzip(start: &[u8]) -> bool {
     start.starts_with(b"\x1f\x8b")
+}
+
+/// The index of the last entry in a snapshot file, which is the backup of a state machine other than the store.
+#[must_use]
+pub fn index_of_snapshot_file(start: &[u8]) -> Option<u64> {
+    let index = start.get(SNAPSHOT_INDEX_AT..)?.first_chunk()?;
+    start.starts_with(SNAPSHOT_FILE).then(|| u64::from_le_bytes(*index))
 }
 
 /// What a file is and what to do with it, if it is of a well-known kind that neither program reads. A backup holds any bytes,

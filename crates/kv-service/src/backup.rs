@@ -1,11 +1,11 @@
 //! Backups: this node's state in pieces, without the preface of its snapshot, which only replicas need.
 
 use bytes::{Buf, Bytes};
-use kv_store::api::{Backup, BackupPart, BackupPlace};
-use raft_core::{LogIndex, LogPosition, Term};
-use raft_node::{CopyCursor, StateCopy};
-use raft_storage::SnapshotPlace;
+use kv_store::api::BackupPart;
+use raft_core::LogIndex;
+use raft_node::StateCopy;
 
+use crate::cluster::cursor;
 use crate::context::Context;
 use crate::log_copy;
 use crate::reads::request_read;
@@ -19,11 +19,7 @@ pub(crate) fn request_part(mut request: ClientRequest, part: BackupPart, context
             request_read(request, consistency, context.node);
         }
         BackupPart::First { covers } => request_start(request, Some(LogIndex(covers)), context),
-        BackupPart::Next(BackupPlace { term, index, offset, checksum, chunks, data_bytes }) => {
-            let last = LogPosition::new(Term(term), LogIndex(index));
-            let within = SnapshotPlace { offset, checksum, chunks, data_bytes };
-            context.node.continue_copy(context.now, Waiting::Client(request), CopyCursor { last, within });
-        }
+        BackupPart::Next(place) => context.node.continue_copy(context.now, Waiting::Client(request), cursor(place)),
     }
 }
 
@@ -60,19 +56,5 @@ pub(crate) fn payload(request: &ClientRequest, copy: &StateCopy) -> Bytes {
     match (&request.read, copy) {
         (Some(PendingRead::BackupStart { label: Some(label), .. }), StateCopy::Piece { .. }) => label.to_payload(),
         (_, _) => Bytes::new(),
-    }
-}
-
-/// The node's answer as the client receives it.
-pub(crate) fn body(copy: StateCopy) -> Backup {
-    match copy {
-        StateCopy::Pending { covers } => Backup::Pending { covers: covers.0 },
-        StateCopy::Piece { data, total_bytes, next } => {
-            let place = |CopyCursor { last, within }: CopyCursor| {
-                let SnapshotPlace { offset, checksum, chunks, data_bytes } = within;
-                BackupPlace { term: last.term.0, index: last.index.0, offset, checksum, chunks, data_bytes }
-            };
-            Backup::Piece { data, total_bytes, next: next.map(place) }
-        }
     }
 }

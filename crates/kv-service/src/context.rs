@@ -1,11 +1,12 @@
 //! What each call of the service works with.
 
 use bytes::Bytes;
-use kv_store::api::{NodeAddress, RequestError, ResponseBody};
+use kv_store::api::{RequestError, ResponseBody};
 use kv_store::{KvStore, Stamp};
 use raft_core::Instant;
 use raft_node::{Access, Replies};
 
+use crate::cluster::leader;
 use crate::latencies::{Latencies, Outcome, Receipt};
 use crate::machine::KvMachine;
 use crate::request::{RequestId, Waiting};
@@ -54,8 +55,6 @@ impl<'a, 'n> Context<'a, 'n> {
     /// Replies with the details that the client asked for.
     pub(crate) fn reply_with(&mut self, id: RequestId, body: Result<ResponseBody, RequestError>, details: Bytes) {
         self.outcome = Some(Outcome::of(&body));
-        let leader = self.node.leader_address();
-        let leader = leader.map(|(id, address)| NodeAddress { id: id.as_u64(), address: address.to_owned() });
-        self.replies.frames.push(response(id, leader, body, details));
+        self.replies.frames.push(response(id, leader(self.node), body, details));
     }
 }

@@ -5,7 +5,8 @@ use kv_store::auth::Denial;
 use raft_node::{ChangeRefusal, Failure};
 
 /// The error for a request that is certainly never applied.
-pub(crate) const fn rejection(kind: RequestErrorKind, message: String) -> RequestError {
+#[must_use]
+pub const fn rejection(kind: RequestErrorKind, message: String) -> RequestError {
     RequestError { kind, message, maybe_applied: false }
 }
 
@@ -16,7 +17,8 @@ pub(crate) fn denied(denial: Denial) -> RequestError {
 }
 
 /// The error for a request that the node could not complete.
-pub(crate) fn request_error(failure: Failure) -> RequestError {
+#[must_use]
+pub fn request_error(failure: Failure) -> RequestError {
     let kind = match failure {
         Failure::NoLeader => RequestErrorKind::NoLeader,
         Failure::NotLeader | Failure::LeaderChanged | Failure::Overwritten => RequestErrorKind::LeaderChanged,

@@ -26,6 +26,7 @@
 //! | `pins` | how long a compacted revision stays in memory for a reader or a watch |
 //! | `watch_requests`, `watch` | which watches this node serves, and which events they receive |
 //! | `members`, `backup`, `log_copy` | the answers about members, the pieces of a backup, and the entries for an archive |
+//! | `cluster` | the parts of those answers that do not depend on the store |
 //! | `transfers` | the order of the requests for many parts of a backup, the log or a listing |
 //! | `redis_data` | the answers about the data of Redis clients: its size, its hash and its keys |
 //! | `recording` | who sees how much of the protocol's events |
@@ -39,6 +40,8 @@
 mod audit;
 mod backup;
 mod clients;
+#[doc(hidden)]
+pub mod cluster;
 mod context;
 mod errors;
 #[doc(hidden)]

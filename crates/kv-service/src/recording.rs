@@ -6,8 +6,8 @@ use kv_store::api::{RequestError, ResponseBody};
 use kv_store::auth::{Identity, Right};
 use raft_view::{Detail, Event, Kind, Request};
 
+use crate::cluster::node_status;
 use crate::context::Context;
-use crate::members::node_status;
 use crate::request::{ClientRequest, PendingRead, Waiting};
 use crate::users::Users;
 

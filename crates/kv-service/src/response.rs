@@ -1,10 +1,11 @@
 //! Responses as frames.
 
 use bytes::Bytes;
-use kv_store::api::{NodeAddress, RequestError, Response, ResponseBody};
-use raft_net::{Frame, FrameKind};
+use kv_store::api::{NodeAddress, RequestError, ResponseBody};
+use raft_net::Frame;
 use raft_node::ConnectionId;
 
+use crate::cluster::response_frame;
 use crate::request::RequestId;
 
 pub(crate) fn response(
@@ -13,10 +14,5 @@ pub(crate) fn response(
     body: Result<ResponseBody, RequestError>,
     details: Bytes,
 ) -> (ConnectionId, Frame) {
-    let (body, details) = match body.map_err(RequestError::to_wire) {
-        Ok(body) => (Ok(body), details),
-        Err((error, kind)) => (Err(error), kind),
-    };
-    let response = Response { id: id.number, leader, body };
-    (id.connection, Frame::new(FrameKind::Response, &response, details))
+    (id.connection, response_frame(id.number, leader, body, details))
 }

@@ -22,6 +22,7 @@ use raft_node::{Answer, Caller, ConnectionId, Failure, Replies, Service};
 
 use crate::audit::{Audit, AuditLog};
 use crate::clients::{Clients, ForeignClients};
+use crate::cluster::MAX_TIMEOUT;
 use crate::context::{Context, Node};
 use crate::latencies::{CallKind, Latencies, Receipt};
 use crate::lease_reads::LeaseReads;
@@ -41,9 +42,6 @@ use crate::slow_log::SlowLog;
 use crate::transfers::Transfers;
 use crate::users::Users;
 use crate::watch_requests::WatchRequests;
-
-/// The maximum time for a request, whatever the client asks for.
-const MAX_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A reader may hold as much compacted history as the history has, and this much however small that is.
 const LEAST_PINNED_BYTES: u64 = 32 << 20;

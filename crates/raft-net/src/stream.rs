@@ -33,6 +33,12 @@ pub trait Encryption: fmt::Debug + Send + Sync {
     fn accept_peer(&self, _stream: Stream) -> Encrypting {
         Box::pin(async { Err(io::ErrorKind::Unsupported.into()) })
     }
+
+    /// Like [`Encryption::accept_peer`], but also for a client with the credentials of a peer.
+    #[doc(hidden)]
+    fn accept_trusted(&self, stream: Stream) -> Encrypting {
+        self.accept_peer(stream)
+    }
 }
 
 /// A handshake of an [`Encryption`] in progress.

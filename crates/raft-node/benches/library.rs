@@ -1,6 +1,8 @@
 //! What the layers of the library cost: `cargo bench -p raft-node --bench library [-- typed|restart|pause]`.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a benchmark that fails may panic")]
 
+#[path = "library/large_app.rs"]
+mod large_app;
 #[path = "../examples/redb_http/store.rs"]
 mod store;
 
@@ -130,22 +132,6 @@ async fn compare_typed_with_raw() {
     }
 }
 
-/// How long the node's thread is busy with the state of an app.
-fn measure_pauses() {
-    for keys in [10_000, 100_000, 1_000_000] {
-        let mut typed = Typed::new(Map((0..keys).map(|key| (format!("key-{key:012}"), "v".repeat(128))).collect()));
-        let began = Instant::now();
-        let size_bytes = typed.begin_snapshot().unwrap().len();
-        let encoded = began.elapsed();
-        let has_hash = typed.state_hash().is_some();
-        let hashed = began.elapsed() - encoded;
-        println!(
-            "{keys} keys, {} MB: snapshot {encoded:.0?}, hash {hashed:.0?} (complete: {has_hash})",
-            size_bytes / 1_000_000
-        );
-    }
-}
-
 /// A process of its own: starts a node with redb, reports when it has served a read, writes, reports again, and waits to be killed.
 async fn run_node(directory: &Path, state_bytes: u64, written_bytes: u64) {
     let began = Instant::now();
@@ -214,7 +200,7 @@ async fn main() {
         compare_typed_with_raw().await;
     }
     if is_wanted("pause") {
-        measure_pauses();
+        large_app::measure().await;
     }
     if is_wanted("restart") {
         compare_restarts();

@@ -150,6 +150,10 @@ pub enum NodeError {
     /// The node's thread panicked: a bug, reported on standard error.
     #[error("the node panicked (a bug); see the end of its log, then restart it")]
     Panicked,
+    /// The text of an error that [`Node::ended`](crate::Node::ended) has returned before.
+    #[doc(hidden)]
+    #[error("{0}")]
+    Repeated(String),
 }
 
 impl StartError {

@@ -39,7 +39,7 @@
 //! # Choose a kind of machine
 //! | your state | implement | start with | write with | read with |
 //! |---|---|---|---|---|
-//! | serde types, some megabytes | [`App`] | [`Typed`] | [`Handle::call`] | [`Handle::read`] |
+//! | serde types, up to some 300 MB | [`App`] | [`Typed`] | [`Handle::call`] | [`Handle::read`] |
 //! | in a database on disk | [`DurableMachine`] | [`Durable`] | [`Handle::propose`] | [`Handle::view`] |
 //! | small, in a format of your own | [`SmallMachine`] | [`Small`] | [`Handle::propose`] | [`Handle::read`] |
 //! | large, in memory | [`StateMachine`] | the machine itself | [`Handle::propose`] | [`Handle::read`] |
@@ -52,11 +52,13 @@
 //! |---|---|
 //! | encrypt the traffic between nodes, which is **plain and unauthenticated by default** | [`Network::encrypted`] |
 //! | run a job on the leader | [`Handle::while_leader`], [`Handle::leadership`] |
+//! | follow the changes of the state | [`Handle::applied`] |
 //! | add or remove a node | [`NodeConfig::join`], [`Handle::change_membership`] |
-//! | upgrade one node at a time | [`FeatureLevels`] |
+//! | upgrade one node at a time | [`FeatureLevels`], [`testing::check_upgrade`] |
 //! | survive the loss of most nodes | [`Handle::backup`], [`restore`], [`recover`] |
 //! | answer a health check | [`Metrics::trouble`](metrics::Metrics::trouble) |
 //! | see what a node does | [`Handle::status`], [`Handle::events`], [`Handle::metrics`], and a `tracing` subscriber |
+//! | use `raftctl` and Prometheus | the crate `raftd-admin` |
 //! | serve clients on the node's own port | [`Service`] |
 //!
 //! A node runs on threads of its own, so its handle works with any async runtime. It needs a Unix system. A number like §6.3 is a
@@ -103,7 +105,7 @@ pub use observe::metrics;
 /// Backups, and new clusters from a backup or from the last surviving node.
 pub mod backup {
     #[cfg(unix)]
-    pub use crate::api::backup::{BackupError, Recovery, recover, restore};
+    pub use crate::api::backup::{BackupError, Recovery, recover, restore, restore_as_durable};
 }
 
 /// The members and the leader of a cluster, and what a node reports about them.

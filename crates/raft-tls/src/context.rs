@@ -111,6 +111,21 @@ impl Context {
         }
     }
 
+    /// Accepts a dialer with one of the `purposes`, if it has the certificate of a peer.
+    async fn accept_as_peer(self, stream: Stream, purposes: &[Purpose]) -> io::Result<Stream> {
+        let hello = ClientHello::read(stream).await?;
+        if !purposes.contains(&hello.purpose()) || !self.accepts_peers() {
+            hello.reject().await;
+            return Err(io::Error::new(io::ErrorKind::InvalidData, "TLS is for peers only here"));
+        }
+
+        let unused_renewal = self.renew().await;
+        let accepted = self.accept(hello).await;
+        accepted
+            .map(|accepted| accepted.stream)
+            .map_err(|error| reason::with_unused_renewal(error, unused_renewal.as_ref()))
+    }
+
     /// Lists a connection and then verifies it, so that it escapes no replacement of the certificates.
     fn admit(
         &self,
@@ -165,19 +180,11 @@ impl Encryption for Context {
     }
 
     fn accept_peer(&self, stream: Stream) -> Encrypting {
-        let context = self.clone();
-        Box::pin(async move {
-            let hello = ClientHello::read(stream).await?;
-            if hello.purpose() != Purpose::Peers || !context.accepts_peers() {
-                hello.reject().await;
-                return Err(io::Error::new(io::ErrorKind::InvalidData, "TLS is for peers only here"));
-            }
-            let unused_renewal = context.renew().await;
-            let accepted = context.accept(hello).await;
-            accepted
-                .map(|accepted| accepted.stream)
-                .map_err(|error| reason::with_unused_renewal(error, unused_renewal.as_ref()))
-        })
+        Box::pin(self.clone().accept_as_peer(stream, &[Purpose::Peers]))
+    }
+
+    fn accept_trusted(&self, stream: Stream) -> Encrypting {
+        Box::pin(self.clone().accept_as_peer(stream, &[Purpose::Peers, Purpose::Clients]))
     }
 }
 

@@ -23,6 +23,7 @@ pub mod init;
 pub mod marker;
 #[doc(hidden)]
 pub mod offline;
+pub mod other_machine;
 
 pub use error::error_line;
 pub use offline::flags::{LogFlags, RecoverFlags, ReplayFlags, RestoreFlags, Show, VerifyFlags};

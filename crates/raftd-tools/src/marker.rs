@@ -14,6 +14,10 @@ const MARKER_NAME: &str = "member";
 const MARKER_TEXT: &str =
     "This directory holds the data of raftd. This file keeps etcd from starting on it with an empty store.\n";
 
+pub(crate) fn is_in(directory: &Path) -> bool {
+    directory.join(MARKER_NAME).is_file()
+}
+
 /// Keeps etcd from starting on a directory of raftd, as it would after an upgrade of its package or by kubeadm.
 pub fn keep_etcd_out(directory: &Path) {
     let marker = directory.join(MARKER_NAME);

@@ -47,7 +47,7 @@ fn is_new(directory: &Path) -> Result<bool, OpenError> {
     Ok(raft_storage::owner(FsDisk::open_read_only(directory)?)?.is_none())
 }
 
-/// Refuses to form an empty cluster beside the files of another program.
+/// Refuses to form an empty cluster beside the files of another program, and to start on those of another state machine.
 pub(crate) fn refuse_foreign_data(directory: &Path) -> Result<(), RunError> {
     for Foreign { name, files, advice } in FOREIGN {
         let found: Vec<&str> = files.iter().copied().filter(|file| directory.join(file).exists()).collect();
@@ -60,5 +60,6 @@ pub(crate) fn refuse_foreign_data(directory: &Path) -> Result<(), RunError> {
             )));
         }
     }
-    Ok(())
+
+    Ok(raftd_tools::other_machine::refuse(directory)?)
 }

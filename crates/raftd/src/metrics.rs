@@ -10,12 +10,11 @@
 //! | `memory` | whether the process is within its budget |
 //! | `clocks` | whether the members' wall clocks agree |
 //! | `readiness` | whether the node is ready |
-//! | `catalog`, `families` | the names of the metrics, and their text |
+//! | `catalog` | the names of the metrics |
 //! | `top` | what `raftctl top` receives |
 
 mod catalog;
 mod clocks;
-mod families;
 mod memory;
 mod node;
 mod readiness;
@@ -29,10 +28,10 @@ use std::sync::{Arc, OnceLock, Weak};
 use bytes::Bytes;
 use kv_service::latencies::Latencies;
 use raft_node::metrics::Limit;
+pub(crate) use raftd_admin::families::{Families, Format};
 
 use self::clocks::Clocks;
 pub(crate) use self::clocks::with_time;
-pub(crate) use self::families::{Families, Format};
 use self::memory::MemoryWatch;
 pub(crate) use self::node::NodeSample;
 pub(crate) use self::readiness::{Check, Effect, Failure};

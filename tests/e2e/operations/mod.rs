@@ -19,6 +19,7 @@ mod log_output;
 mod memory;
 mod monitoring;
 mod offline_tools;
+mod own_machine;
 mod probes_and_metrics;
 mod repairs;
 mod resource_limits;

@@ -267,6 +267,7 @@ impl Node {
             kept_log_bytes: scenario.settings.kept_log_bytes,
             max_append_bytes: None,
             slice_effort: self.slice_keys,
+            lends_apps: false,
             stopwatch: has_slow_commands.then_some(racing_stopwatch),
             unix_origin: None,
         }

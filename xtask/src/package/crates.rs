@@ -14,7 +14,7 @@ use toml::{Table, Value};
 use crate::program::{remove_folder, succeed};
 
 /// The crates, and their names in a registry.
-const NAMES: [(&str, &str); 20] = [
+const NAMES: [(&str, &str); 21] = [
     ("raft-core", "raftd-core"),
     ("raft-storage", "raftd-storage"),
     ("raft-net", "raftd-net"),
@@ -31,6 +31,7 @@ const NAMES: [(&str, &str); 20] = [
     ("redis-script", "raftd-redis-script"),
     ("redis-engine", "raftd-redis-engine"),
     ("redis-gateway", "raftd-redis-gateway"),
+    ("raftd-admin", "raftd-admin"),
     ("raftd-syntax", "raftd-syntax"),
     ("raftd-tools", "raftd-tools"),
     ("raftd", "raftd"),

@@ -14,7 +14,7 @@ use crate::reads::{StoreReader, behind};
 use crate::request::{ClientRequest, PendingRead, Waiting};
 use crate::slow_log::Subject;
 use crate::users::{self, Rights};
-use crate::{backup, members, recording, redis_data};
+use crate::{backup, cluster, members, recording, redis_data};
 
 /// Copying so much of the log takes about as long as a read of one key.
 const COPIED_BYTES_PER_EFFORT: usize = 1 << 10;
@@ -47,7 +47,7 @@ impl ClientService {
                 ResponseBody::Leadership(Leadership { leader: leader.as_u64(), term: term.0 })
             }
             Answer::Members(members) => {
-                let body = ResponseBody::Members(members::body(members, context.node));
+                let body = ResponseBody::Members(cluster::members(members, context.node));
                 request.audit.log(Ok(&body));
                 members::reply(&request, body, context);
                 return Ok(());
@@ -70,7 +70,7 @@ impl ClientService {
         let Some(request) = backup::skip_preface(request, &mut copy, context) else { return Ok(()) };
         self.backups += u64::from(matches!(copy, StateCopy::Piece { next: None, .. }));
         let payload = backup::payload(&request, &copy);
-        let body = ResponseBody::Backup(backup::body(copy));
+        let body = ResponseBody::Backup(cluster::backup(copy));
         request.audit.log(Ok(&body));
         self.transfers.handle_served(request.id, &body, &payload, context.now);
         context.reply_with(request.id, Ok(body), payload);
@@ -168,7 +168,7 @@ impl ClientService {
             PendingRead::Rights(call) => self.serve(request, *call, Rights::Current, context)?,
             PendingRead::Users(call) => self.users.handle_confirmed(request, *call, Ok(()), context)?,
             PendingRead::Members => {
-                let body = ResponseBody::Members(members::body(context.node.members(), context.node));
+                let body = ResponseBody::Members(cluster::members(context.node.members(), context.node));
                 members::reply(&request, body, context);
             }
             PendingRead::Events(wanted) => {

@@ -13,7 +13,7 @@ use crate::reads::{StoreReader, request_read};
 use crate::request::{ClientRequest, PendingRead, Waiting};
 use crate::users::Rights;
 use crate::watch::Filter;
-use crate::{backup, level, members, memory, recording, redis_data};
+use crate::{backup, cluster, level, members, memory, recording, redis_data};
 
 impl ClientService {
     /// Checks a request, and serves it once its rights are known.
@@ -98,7 +98,7 @@ impl ClientService {
             }
             ApiCall::ChangeMembers(change, options) => {
                 request.options = options;
-                context.node.change_membership(now, Waiting::Client(request), members::change(change)?, early_deadline);
+                context.node.change_membership(now, Waiting::Client(request), cluster::change(change)?, early_deadline);
             }
             ApiCall::TransferLeadership(to) => {
                 let to = to.map(|id| NodeId::new(id).ok_or_else(|| request_error(Failure::NotAVoter))).transpose()?;

@@ -147,7 +147,9 @@ pub enum HandshakeRefusal {
     #[error("this address is for clients; use the peer address of this node")]
     PeersNotServedHere,
     /// This address accepts peers only.
-    #[error("this address is for peers; use the client address of this node")]
+    #[error(
+        "this address is for peers; use the node's client address, or start a node of your own with `raftd_admin::start`"
+    )]
     ClientsNotServedHere,
     /// The first bytes are those of another protocol.
     #[error("it expects the raftd protocol; check address and port")]

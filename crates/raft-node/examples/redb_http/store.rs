@@ -120,7 +120,7 @@ impl DurableMachine for Store {
     }
 }
 
-fn write_field(to: &mut dyn Write, field: &[u8]) -> io::Result<()> {
+pub(crate) fn write_field(to: &mut dyn Write, field: &[u8]) -> io::Result<()> {
     to.write_all(&(field.len() as u32).to_le_bytes())?;
     to.write_all(field)
 }

@@ -1,9 +1,9 @@
 //! Backups of a running node, and new clusters from a backup or from a surviving node.
 
 use std::fs::File;
-use std::io;
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use raft_core::{ClusterId, ClusterTime, Configuration, Entry, LogIndex, LogPosition, Payload, Term};
 use raft_storage::{
@@ -16,8 +16,10 @@ use crate::config::NodeConfig;
 use crate::disk::snapshot_worker::check_machine;
 use crate::io::remote::HandleRequest;
 use crate::machine::StateMachine;
+use crate::machine::any_typed::AnyTyped;
 use crate::machine::durable::machine::{AnyMachine, Export, MachineError, SharedMachine};
 use crate::machine::durable::snapshot::export_chunks;
+use crate::machine::typed::{App, Typed};
 use crate::messages::answer::Failure;
 use crate::replica::TERM_JUMP;
 use crate::server::service::Service;
@@ -72,7 +74,8 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
     /// owner may read it.
     ///
     /// # Errors
-    /// If the node has no snapshot within `timeout`, or the file cannot be written. The timeout does not cover the copying.
+    /// If the node has no snapshot within `timeout`, [`restore`] would reject the state, or the file cannot be written.
+    /// The timeout does not cover the copying.
     pub async fn backup(&self, path: impl Into<PathBuf>, timeout: Duration) -> Result<LogIndex, BackupError> {
         let path = path.into();
         let last = self.fresh_snapshot(timeout).await?;
@@ -80,42 +83,48 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
         let (sender, copied) = oneshot::channel();
         let target = path.clone();
         // The caller may have stopped waiting.
-        let copy = move || drop(sender.send(copy_snapshot(&snapshot, &target)));
+        let copy = move || drop(sender.send(copy_snapshot::<M>(&snapshot, &target)));
         std::thread::Builder::new().name("raft-backup".to_owned()).spawn(copy).map_err(failed_at(&path))?;
         copied.await.map_err(io::Error::other).map_err(failed_at(&path))??;
         Ok(last.index)
     }
 
     /// Waits for a snapshot with all acknowledged commands. Its file stays for half a minute.
-    async fn fresh_snapshot(&self, timeout: Duration) -> Result<LogPosition, Failure> {
+    async fn fresh_snapshot(&self, timeout: Duration) -> Result<LogPosition, BackupError> {
         let deadline = deadline_after(timeout);
         self.read(timeout, |_| ()).await?;
         let covers = self.status().await.ok_or(Failure::Stopping)?.applied_index;
+
         while Instant::now() < deadline {
-            let (sender, kept) = oneshot::channel();
-            self.node
-                .requests
-                .send(HandleRequest::KeepSnapshot { covers, sender })
-                .await
-                .map_err(|_| Failure::Stopping)?;
-            match kept.await.map_err(|_| Failure::Stopping)? {
+            match self.keep_snapshot(covers).await {
                 Ok(Some(last)) => return Ok(last),
                 // Earlier backups keep their snapshots for a while.
                 Ok(None) | Err(Failure::Overloaded) => self.sleep(POLL_INTERVAL).await,
-                Err(failure) => return Err(failure),
+                Err(failure) => return Err(self.explain(failure).await),
             }
         }
-        Err(Failure::Timeout)
+        Err(self.explain(Failure::Timeout).await)
+    }
+
+    async fn keep_snapshot(&self, covers: LogIndex) -> Result<Option<LogPosition>, Failure> {
+        let (sender, kept) = oneshot::channel();
+        self.node.requests.send(HandleRequest::KeepSnapshot { covers, sender }).await.map_err(|_| Failure::Stopping)?;
+        kept.await.map_err(|_| Failure::Stopping)?
+    }
+
+    async fn explain(&self, failure: Failure) -> BackupError {
+        let flaw = self.query(|replica| replica.snapshot_flaw().map(str::to_owned)).await.flatten();
+        flaw.map_or(failure.into(), |flaw| BackupError::Machine(flaw.into()))
     }
 }
 
-fn copy_snapshot(snapshot: &Path, target: &Path) -> Result<(), BackupError> {
+fn copy_snapshot<M: StateMachine>(snapshot: &Path, target: &Path) -> Result<(), BackupError> {
     let folder = target.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let mut source = File::open(snapshot).map_err(failed_at(snapshot))?;
     let mut copy = tempfile::Builder::new().suffix(".part").tempfile_in(folder).map_err(failed_at(target))?;
     io::copy(&mut source, copy.as_file_mut()).map_err(failed_at(target))?;
     copy.as_file().sync_all().map_err(failed_at(target))?;
-    raft_storage::open_snapshot_copy(copy.path())?.with_chunks(|chunks| chunks.count())?;
+    verify::<M>(raft_storage::open_snapshot_copy(copy.path())?)?;
 
     copy.persist(target).map_err(|failed| failed_at(target)(failed.error))?;
     File::open(folder).and_then(|folder| raft_storage::sync_directory(&folder)).map_err(failed_at(folder))
@@ -127,7 +136,8 @@ fn copy_snapshot(snapshot: &Path, target: &Path) -> Result<(), BackupError> {
 /// The result is the only member of a new cluster, which rejects the nodes of the old one. Start it with an empty machine. Then start
 /// the other nodes with empty directories and [`NodeConfig::join`], and add them with [`Handle::change_membership`].
 ///
-/// Terms continue a million higher, so that they still work as fencing tokens.
+/// Terms continue from the current Unix time in microseconds, so that they still work as fencing tokens, also if a backup is restored
+/// twice. That needs a system clock which is not behind that of the restore before.
 ///
 /// # Errors
 /// If the backup is corrupt or of another machine, or the directory is not empty.
@@ -138,6 +148,33 @@ pub fn restore<M: StateMachine>(backup: impl AsRef<Path>, config: &NodeConfig) -
     let file = open()?;
     let term = file.snapshot().last.term;
     create(config, term, Some(State::of_file(file)), Vec::new())
+}
+
+/// Like [`restore`], but moves the state of an [`App`] to a [`DurableMachine`](crate::DurableMachine). `export` writes the app in
+/// the format that the machine's [`import`](crate::DurableMachine::import) reads.
+///
+/// The machine must support the feature level of the backup. The replies for [`RequestId`](crate::machines::RequestId)s are not
+/// kept.
+///
+/// # Errors
+/// Like [`restore`], or the error of `export`.
+pub fn restore_as_durable<A: App>(
+    backup: impl AsRef<Path>,
+    config: &NodeConfig,
+    export: impl FnOnce(A, &mut dyn Write) -> Result<(), MachineError> + Send + 'static,
+) -> Result<(), BackupError> {
+    check_unused(config)?;
+    let mut file = raft_storage::open_snapshot_copy(backup.as_ref())?;
+    let mut typed = file.with_chunks(Typed::<A>::restore)?.map_err(|error| BackupError::Machine(error.into()))?;
+
+    if let Some(path) = typed.take_dropped_fields().first() {
+        let reason = format!("the app would drop the field `{path}`; use the version that has written the backup");
+        return Err(BackupError::Machine(reason.into()));
+    }
+
+    let data = Data::Machine(Box::new(|to| export(typed.into_app(), to)));
+    let state = State { data, ..State::of_file(file) };
+    create(config, state.last.term, Some(state), Vec::new())
 }
 
 /// Creates the data directory of `config` from that of a stopped node, after a majority of its cluster is lost for good. `machine` is
@@ -260,13 +297,25 @@ fn create(config: &NodeConfig, old_term: Term, state: Option<State>, entries: Ve
     check_unused(config)?;
     let options = Options { segment_size_bytes: config.segment_size_bytes, ..Options::new(config.id) };
     let feature_level = state.as_ref().map_or(0, |state| state.feature_level);
-    let term = Term(old_term.0 + TERM_JUMP);
+    let term = first_term(old_term, unix_time());
     let mut cluster = NewCluster::begin(disk, options, config.peer_address().to_owned(), feature_level, term)?;
     if let Some(State { last, stamp, data, .. }) = state {
         cluster.write_state(last, stamp, |writer| data.write(writer))?;
     }
     cluster.finish(entries)?;
     Ok(())
+}
+
+/// A term above all that a cluster with this state can have used. No file knows of the earlier restores, but each has begun at
+/// its own time, and elections are far slower than the clock.
+fn first_term(old: Term, now: Duration) -> Term {
+    let by_clock = u64::try_from(now.as_micros()).ok().filter(|micros| *micros > old.0.max(TERM_JUMP));
+    Term(by_clock.unwrap_or(old.0 + TERM_JUMP))
+}
+
+#[expect(clippy::disallowed_methods, reason = "the safety of the new cluster does not depend on its first term")]
+fn unix_time() -> Duration {
+    SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default()
 }
 
 fn check_unused(config: &NodeConfig) -> Result<(), BackupError> {

@@ -12,8 +12,9 @@ use serde::{Deserialize, Serialize};
 use crate::api::handle::{Handle, deadline_after, remaining};
 use crate::api::open_session::OpenSession;
 use crate::machine::typed::format::{self, Envelope, Outcome, Request, SessionId};
-use crate::machine::typed::{App, CallError, Typed, encode_checked};
+use crate::machine::typed::{App, CallError, Typed, append_defaults, encode_checked};
 use crate::messages::answer::Failure;
+use crate::replica;
 use crate::server::service::Service;
 
 /// The pause before a command is sent again that waits for a higher feature level.
@@ -111,10 +112,33 @@ impl<A: App, S: Service<Typed<A>>> Handle<Typed<A>, S> {
     pub async fn call_as(&self, id: RequestId, command: A::Command, timeout: Duration) -> Result<A::Reply, CallError> {
         // The ID is a session with a single request. No node's own session uses this sequence.
         let request = Request { session: id.0, sequence: 0, lowest_open: 0 };
-        self.send(&mut Call::new::<A>(command, None, timeout)?, request).await
+        let mut call = Call::new::<A>(command, None, timeout)?;
+
+        self.vet(&mut call).await?;
+        self.send(&mut call, request).await
+    }
+
+    /// During an upgrade, makes a command wait for the new level if the earlier version would not understand all of it.
+    async fn vet(&self, call: &mut Call) -> Result<(), Failure> {
+        let awaited = *self.node.awaited_level.borrow();
+        let Some(awaited) = awaited.filter(|awaited| call.level < *awaited) else { return Ok(()) };
+
+        call.encoded = append_defaults::<A::Command>(&call.encoded);
+        let question = replica::Request::Vet(call.encoded.clone().into());
+
+        match self.reply_to(question, call.deadline).await {
+            Ok(objection) if objection.is_empty() => {}
+            Ok(_) => call.level = awaited,
+            // No majority has answered, and nothing was proposed.
+            Err(failure) if failure.maybe_applied() => return Err(Failure::NoLeader),
+            Err(failure) => return Err(failure),
+        }
+        Ok(())
     }
 
     async fn call_in_session(&self, mut call: Call) -> Result<A::Reply, CallError> {
+        self.vet(&mut call).await?;
+
         loop {
             let open = self.own_session(&call).await?.begin();
             let result = self.send(&mut call, open.request).await;
@@ -157,7 +181,7 @@ impl<A: App, S: Service<Typed<A>>> Handle<Typed<A>, S> {
             let reply = proposed.map_err(|failure| call.fail(failure.into()))?;
             let error = match format::split(&reply) {
                 Some((Outcome::Applied, encoded)) => return format::decode(encoded).map_err(CallError::InvalidReply),
-                // A new cluster begins at level 0, and rises within a second or two.
+                // After the last node is upgraded, the level rises within a second or two.
                 Some((Outcome::BelowLevel(_), _)) if remaining(call.deadline) > 2 * LEVEL_PAUSE => {
                     self.sleep(LEVEL_PAUSE).await;
                     continue;

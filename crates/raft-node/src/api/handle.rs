@@ -9,8 +9,8 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use raft_core::{NodeId, Term};
-use tokio::sync::{broadcast, oneshot};
+use raft_core::{LogIndex, NodeId, Term};
+use tokio::sync::{broadcast, oneshot, watch};
 
 use crate::api::open_session::SessionSlot;
 use crate::io::remote::{HandleRequest, Remote};
@@ -72,12 +72,15 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
         command: Bytes,
         deadline: Instant,
     ) -> Result<Bytes, Failure> {
-        let (sender, receiver) = oneshot::channel();
         let request = match term {
             Some(term) => Request::ProposeIn(term, command),
             None => Request::Propose(command),
         };
+        self.reply_to(request, deadline).await
+    }
 
+    pub(super) async fn reply_to(&self, request: Request, deadline: Instant) -> Result<Bytes, Failure> {
+        let (sender, receiver) = oneshot::channel();
         self.submit(Waiter::Propose(sender), request, remaining(deadline)).await?;
         receiver.await.unwrap_or(Err(Failure::LeaderChanged))
     }
@@ -188,7 +191,30 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
 
     /// Returns the status of the node and the cluster; `None` if the node has stopped.
     pub async fn status(&self) -> Option<Status> {
-        self.with_service(|_, replica| replica.status()).await
+        self.query(Replica::status).await
+    }
+
+    /// Like [`Handle::with_service`], for a function that does not read the state machine.
+    #[doc(hidden)]
+    pub async fn query<R: Send + 'static>(
+        &self,
+        function: impl FnOnce(&Replica<M, Waiter<M, S::Waiter>>) -> R + Send + 'static,
+    ) -> Option<R> {
+        let (sender, receiver) = oneshot::channel();
+        // The caller may have stopped waiting.
+        let query = HandleRequest::Query(Box::new(|_, replica| drop(sender.send(function(replica)))));
+        self.node.requests.send(query).await.ok()?;
+        receiver.await.ok()
+    }
+
+    /// Returns the index of the last entry that this node has applied, and its changes. The channel closes with the node.
+    ///
+    /// To follow the state, wait for a change and then read. One change may stand for many commands, or for none.
+    #[must_use]
+    pub fn applied(&self) -> watch::Receiver<LogIndex> {
+        let mut applied = self.node.applied.clone();
+        applied.mark_unchanged();
+        applied
     }
 
     /// Returns what the node has measured, and its limits; `None` if it has stopped.

@@ -25,7 +25,8 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
     /// Runs `job` once in each term in which this node leads. Returns when the node has stopped.
     ///
     /// A job begins when this node has applied all commands of earlier terms. Its future is dropped when the node loses the
-    /// leadership, before the next job begins.
+    /// leadership, before the next job begins. A job that returns is not run again in its term, so a recurring one must
+    /// go on after an error.
     ///
     /// Jobs on two nodes can overlap (see [`Handle::leadership`]). So a job writes with [`Handle::propose_in`] or
     /// [`Handle::call_in`], and gives other systems its term as a fencing token: they reject a lower one than they have seen.

@@ -26,6 +26,8 @@ pub struct Node<M: StateMachine, S: Service<M> = NoClients> {
     address: SocketAddr,
     entry: LoopEntry,
     ended: Ended,
+    /// How it has ended, once that was returned.
+    outcome: Option<Result<(), String>>,
     _stop_on_drop: DropGuard,
 }
 
@@ -84,7 +86,7 @@ impl<M: StateMachine, S: Service<M>> Node<M, S> {
 
     fn new(Started { remote, address, entry, ended, dropped }: Started<M, S>) -> Self {
         let handle = Handle { node: remote, session: Arc::default() };
-        Self { handle, address, entry, ended, _stop_on_drop: dropped.drop_guard() }
+        Self { handle, address, entry, ended, outcome: None, _stop_on_drop: dropped.drop_guard() }
     }
 
     /// Serves a client that the program has accepted itself, and vouches for.
@@ -104,12 +106,18 @@ impl<M: StateMachine, S: Service<M>> Node<M, S> {
         self.address
     }
 
-    /// Waits until the node has stopped, on request or because its disk failed.
+    /// Waits until the node has stopped, on request or because its disk or its state machine failed. It may be called again.
     ///
     /// # Errors
     /// The failure that stopped the node.
     pub async fn ended(&mut self) -> Result<(), NodeError> {
-        (&mut self.ended).await.unwrap_or(Err(NodeError::Panicked))
+        if let Some(outcome) = &self.outcome {
+            return outcome.clone().map_err(NodeError::Repeated);
+        }
+
+        let outcome = (&mut self.ended).await.unwrap_or(Err(NodeError::Panicked));
+        self.outcome = Some(outcome.as_ref().copied().map_err(NodeError::to_string));
+        outcome
     }
 
     /// Stops the node and waits: rejects new requests, answers pending ones (for a second at most) and syncs the disk.

@@ -123,6 +123,7 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
             kept_log_bytes: 0,
             max_append_bytes: None,
             slice_effort: None,
+            lends_apps: false,
             stopwatch: None,
             unix_origin: None,
         };

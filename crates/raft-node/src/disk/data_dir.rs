@@ -10,8 +10,8 @@ use crate::disk::jobs::Resumption;
 use crate::disk::resume::resume;
 use crate::disk::snapshot_worker::SnapshotWorker;
 use crate::error::{RestoreFailure, StartError};
-use crate::machine::StateMachine;
 use crate::machine::feature_levels::FeatureLevels;
+use crate::machine::{StateMachine, replace_by_restored};
 
 /// Committed entries are evicted before they are applied if they have so many times the size of the tail.
 pub(crate) const UNAPPLIED_TAILS: usize = 4;
@@ -58,7 +58,7 @@ impl<D: Disk + Clone, M: StateMachine> DataDir<D, M> {
         config: &NodeConfig,
         disk: &D,
         ids: RandomSource,
-        machine: M,
+        mut machine: M,
         log_place: LogPlace,
     ) -> Result<Self, StartError> {
         let levels = machine.feature_levels();
@@ -87,10 +87,13 @@ impl<D: Disk + Clone, M: StateMachine> DataDir<D, M> {
 
             let latest = recovered.snapshot.as_ref();
             let state = read_state(&machine, disk, &storage, &mut snapshots, latest);
-            let (machine, resumption) = match (state, latest) {
-                (Ok(State::Initial), _) => (machine, None),
-                (Ok(State::Restored(restored)), _) => (restored, None),
-                (Ok(State::Durable(resumption)), _) => (machine, Some(resumption)),
+            let resumption = match (state, latest) {
+                (Ok(State::Initial), _) => None,
+                (Ok(State::Restored(restored)), _) => {
+                    replace_by_restored(&mut machine, restored);
+                    None
+                }
+                (Ok(State::Durable(resumption)), _) => Some(resumption),
                 (
                     Err(StartError::Restore(RestoreFailure::File(SnapshotError::Damaged { path, offset, what }))),
                     Some(snapshot),

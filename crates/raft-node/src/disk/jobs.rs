@@ -1,4 +1,4 @@
-//! Jobs of a replica for its disk and for a durable machine, and their results. The threads in `io` run them, or a simulator.
+//! Jobs of a replica for its disk and for its machine, and their results. The threads in `io` run them, or a simulator.
 
 use std::collections::BTreeSet;
 
@@ -6,6 +6,7 @@ use bytes::Bytes;
 use raft_core::{Entry, LogIndex, LogPosition, Message, NodeId, Snapshot, Term, Write, WriteNumber};
 use raft_storage::{Formation, ScrubOutcome, SnapshotPiece, SnapshotPlace};
 
+use crate::machine::any_typed::{ReadBack, Returned, Task};
 use crate::machine::committed::Committed;
 use crate::machine::durable::machine::Mark;
 
@@ -179,7 +180,7 @@ pub enum SnapshotDone<M> {
     },
 }
 
-/// A job for a durable machine. Jobs are done in order.
+/// A job for a durable or a typed machine. Jobs are done in order.
 #[derive(Debug)]
 #[expect(missing_docs, reason = "other crates only pass it on")]
 pub enum MachineJob {
@@ -189,9 +190,13 @@ pub enum MachineJob {
     Snapshot { snapshot: Snapshot, has_data: bool },
     /// Replace the state by a leader's snapshot.
     Import(Mark),
+    /// Work on the app that a typed machine has lent.
+    Loan(Task<Returned>),
+    /// Read back its encoded state. Later loans need not wait for that.
+    ReadBack(Task<ReadBack>),
 }
 
-/// The result of a job of a durable machine. `last` and `hash` describe its state afterwards.
+/// The result of a job of such a machine. `last` and `hash` describe its state afterwards.
 #[derive(Debug)]
 #[expect(missing_docs, reason = "other crates only pass it on")]
 pub enum MachineDone {
@@ -206,6 +211,8 @@ pub enum MachineDone {
         last: LogPosition,
         hash: Option<u128>,
     },
+    Returned(Returned),
+    ReadBack(ReadBack),
 }
 
 /// The state of a durable machine at a start.

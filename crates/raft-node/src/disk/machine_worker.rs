@@ -2,12 +2,13 @@
 
 use std::io;
 
-use raft_core::Snapshot;
+use raft_core::{LogIndex, Snapshot};
 use raft_storage::{Disk, Identity, Snapshots};
 
 use crate::disk::jobs::{MachineDone, MachineJob};
 use crate::machine::durable::machine::{AnyMachine, Export, MachineError, SharedMachine};
 use crate::machine::durable::snapshot::{export_chunks, import_file};
+use crate::machine::panics::{CURE, caught};
 
 /// Runs the [`MachineJob`]s of one server.
 #[derive(Clone, Debug)]
@@ -36,7 +37,17 @@ impl<D: Disk + Clone> MachineWorker<D> {
     /// # Errors
     /// If the machine fails, or the snapshot that it needs is unreadable. The server must stop.
     pub(crate) fn work(&self, job: MachineJob) -> Result<Progress, MachineError> {
-        self.machine.with(|machine| self.work_with(machine, job))
+        let suspects = suspects_of(&job);
+
+        // Caught outside `with`, which drops the machine at a panic.
+        let result = caught(|| self.machine.with(|machine| self.work_with(machine, job)));
+        result.map_err(|panic| match suspects {
+            Some((first, last)) if first == last => {
+                format!("it panicked at the command at index {first}: {panic}. {CURE}")
+            }
+            Some((first, last)) => format!("it panicked at a command from index {first} to {last}: {panic}. {CURE}"),
+            None => format!("it panicked: {panic}"),
+        })?
     }
 
     fn work_with(&self, machine: &mut dyn AnyMachine, job: MachineJob) -> Result<Progress, MachineError> {
@@ -54,6 +65,7 @@ impl<D: Disk + Clone> MachineWorker<D> {
                 import_file(machine, &mut self.files(), mark)??;
                 Ok(Progress::Done(MachineDone::Imported { last: mark.last, hash: machine.hash() }))
             }
+            MachineJob::Loan(_) | MachineJob::ReadBack(_) => unreachable!("these are jobs of a typed machine"),
         }
     }
 
@@ -84,4 +96,10 @@ impl<D: Disk + Clone> MachineWorker<D> {
     fn files(&self) -> Snapshots<D> {
         Snapshots::new(self.disk.clone(), self.identity)
     }
+}
+
+/// The first and the last command of a job.
+fn suspects_of(job: &MachineJob) -> Option<(LogIndex, LogIndex)> {
+    let MachineJob::Apply { batch, .. } = job else { return None };
+    Some((batch.first()?.0.index, batch.last()?.0.index))
 }

@@ -26,6 +26,10 @@ pub struct SnapshotWorker<D: Disk> {
     scrubber: Scrubber<D>,
     /// The snapshot being taken.
     writer: Option<(Snapshot, SnapshotWriter<D::File>)>,
+    /// Its chunks, if they are read back.
+    chunks: Vec<Bytes>,
+    /// Whether a copy has the whole file, and not only its data.
+    pub(crate) copies_files: bool,
 }
 
 impl<D: Disk> std::fmt::Debug for SnapshotWorker<D> {
@@ -42,7 +46,7 @@ impl<D: Disk> SnapshotWorker<D> {
         D: Clone,
     {
         let scrubber = Scrubber::new(disk.clone(), identity);
-        Self { files: Snapshots::new(disk, identity), scrubber, writer: None }
+        Self { files: Snapshots::new(disk, identity), scrubber, writer: None, chunks: Vec::new(), copies_files: false }
     }
 
     /// Runs one job. Most return a result.
@@ -65,7 +69,8 @@ impl<D: Disk> SnapshotWorker<D> {
                 }
             }
             SnapshotJob::ReadState { reader, last, from } => {
-                let piece = self.files.read_data(last, from, COPY_PIECE_BYTES).map_err(|error| error.to_string());
+                let read = if self.copies_files { Snapshots::read_file } else { Snapshots::read_data };
+                let piece = read(&mut self.files, last, from, COPY_PIECE_BYTES).map_err(|error| error.to_string());
                 SnapshotDone::StateRead { reader, last, piece }
             }
             SnapshotJob::Restore { last } => {
@@ -103,6 +108,8 @@ impl<D: Disk> SnapshotWorker<D> {
         if let Some((_, given_up)) = self.writer.take() {
             self.files.abandon(given_up);
         }
+        self.chunks.clear();
+
         match self.files.begin(&snapshot) {
             Ok(writer) => {
                 self.writer = Some((snapshot, writer));
@@ -112,8 +119,12 @@ impl<D: Disk> SnapshotWorker<D> {
         }
     }
 
-    fn append<M>(&mut self, chunk: &[u8]) -> SnapshotDone<M> {
+    fn append<M: StateMachine>(&mut self, chunk: &Bytes) -> SnapshotDone<M> {
         let Some((snapshot, mut writer)) = self.writer.take() else { return SnapshotDone::Written };
+        if M::has_small_snapshots() {
+            self.chunks.push(chunk.clone());
+        }
+
         match writer.append(chunk) {
             Ok(()) => {
                 self.writer = Some((snapshot, writer));
@@ -126,8 +137,16 @@ impl<D: Disk> SnapshotWorker<D> {
         }
     }
 
-    fn finish<M>(&mut self) -> SnapshotDone<M> {
+    fn finish<M: StateMachine>(&mut self) -> SnapshotDone<M> {
         let Some((snapshot, writer)) = self.writer.take() else { return SnapshotDone::Written };
+
+        if M::has_small_snapshots()
+            && let Err(error) = check_machine::<M>(snapshot.last, &mut self.chunks.drain(..))
+        {
+            self.files.abandon(writer);
+            return SnapshotDone::NotTaken { reason: format!("`decode` rejects what `encode` has returned: {error}") };
+        }
+
         match self.files.finish(writer) {
             Ok(size_bytes) => SnapshotDone::Taken { snapshot, size_bytes },
             Err(error) => SnapshotDone::NotTaken { reason: error.to_string() },

@@ -109,6 +109,7 @@ const fn is_warning(event: &NodeEvent) -> bool {
         | NodeEvent::HeldTooLate { .. }
         | NodeEvent::Quarantined { .. }
         | NodeEvent::StateLost { .. }
+        | NodeEvent::FieldDropped { .. }
         | NodeEvent::LeaderLags { .. }
         | NodeEvent::CannotServe(_)
         | NodeEvent::Overloaded { .. }

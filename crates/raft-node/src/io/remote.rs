@@ -18,7 +18,8 @@ use crate::server::service::Service;
 use crate::server::waiter::Waiter;
 
 /// A function that runs on the node's own thread.
-type ServiceFunction<M, S> = Box<dyn FnOnce(&mut S, &Replica<M, Waiter<M, <S as Service<M>>::Waiter>>) + Send>;
+pub(crate) type ServiceFunction<M, S> =
+    Box<dyn FnOnce(&mut S, &Replica<M, Waiter<M, <S as Service<M>>::Waiter>>) + Send>;
 
 /// A request through a [`crate::Handle`].
 pub(crate) enum HandleRequest<M: StateMachine, S: Service<M>> {
@@ -28,6 +29,8 @@ pub(crate) enum HandleRequest<M: StateMachine, S: Service<M>> {
         timeout: Duration,
     },
     Call(ServiceFunction<M, S>),
+    /// A call that does not read the state machine, and so need not wait while an app is lent.
+    Query(ServiceFunction<M, S>),
     Metrics(oneshot::Sender<Metrics>),
     KeepSnapshot {
         covers: LogIndex,
@@ -51,6 +54,9 @@ pub(crate) struct Remote<M: StateMachine, S: Service<M>> {
     pub(crate) events: broadcast::WeakSender<NodeEvent>,
     /// The leader known to the node.
     pub(crate) leader: watch::Receiver<Option<Leadership>>,
+    pub(crate) applied: watch::Receiver<LogIndex>,
+    /// The feature level of the program, while the cluster is below that.
+    pub(crate) awaited_level: watch::Receiver<Option<u32>>,
     pub(crate) is_waiting_for_disk: Arc<AtomicBool>,
     pub(crate) clock: MonotonicClock,
 }
@@ -63,6 +69,8 @@ impl<M: StateMachine, S: Service<M>> Clone for Remote<M, S> {
             requests: self.requests.clone(),
             events: self.events.clone(),
             leader: self.leader.clone(),
+            applied: self.applied.clone(),
+            awaited_level: self.awaited_level.clone(),
             is_waiting_for_disk: Arc::clone(&self.is_waiting_for_disk),
             clock: self.clock,
         }

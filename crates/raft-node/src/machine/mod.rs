@@ -1,10 +1,12 @@
 //! The state machine that applies the log (§3.5) and is stored in snapshots (§5): the trait that an embedding program
 //! implements.
 
+pub(crate) mod any_typed;
 pub(crate) mod committed;
 pub(crate) mod durable;
 pub(crate) mod feature_levels;
 pub(crate) mod label;
+pub(crate) mod panics;
 pub(crate) mod small;
 pub(crate) mod typed;
 
@@ -13,6 +15,7 @@ use std::io;
 use bytes::Bytes;
 use raft_core::{ClusterTime, LogIndex, LogPosition};
 
+use crate::machine::any_typed::AnyTyped;
 use crate::machine::durable::machine::SharedMachine;
 use crate::machine::feature_levels::FeatureLevels;
 use crate::machine::label::Label;
@@ -163,6 +166,18 @@ pub trait StateMachine: Send + Sized + 'static {
         None
     }
 
+    /// What only a [`Typed`](crate::Typed) machine can do.
+    #[doc(hidden)]
+    fn typed(&mut self) -> Option<&mut dyn AnyTyped> {
+        None
+    }
+
+    /// Whether a snapshot is small enough to stay in memory, and to be [checked](StateMachine::check) before it is stored.
+    #[doc(hidden)]
+    fn has_small_snapshots() -> bool {
+        false
+    }
+
     /// What the machine needs of its node, if anything.
     #[doc(hidden)]
     fn need(&self) -> Option<&Need> {
@@ -253,6 +268,15 @@ impl RestoreError {
     /// works. This is the error for a failed decoding, as the node has already verified the checksums.
     pub fn unreadable(reason: impl ToString) -> Self {
         Self { reason: reason.to_string(), is_damage: false }
+    }
+}
+
+/// Replaces `machine` by one from a snapshot, outside a running node.
+pub(crate) fn replace_by_restored<M: StateMachine>(machine: &mut M, restored: M) {
+    let previous = std::mem::replace(machine, restored);
+
+    if let Some(typed) = machine.typed() {
+        typed.take_over(Box::new(previous));
     }
 }
 

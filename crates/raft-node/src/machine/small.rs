@@ -42,7 +42,7 @@ pub trait SmallMachine: Send + Sized + 'static {
     fn decode(state: &[u8]) -> Result<Self, RestoreError>;
 }
 
-/// Runs a [`SmallMachine`]: a snapshot is its encoded state, taken at once.
+/// Runs a [`SmallMachine`]: a snapshot is its encoded state, taken at once, and decoded again before it replaces the log.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Small<M>(pub M);
 
@@ -72,6 +72,10 @@ impl<M: SmallMachine> StateMachine for Small<M> {
 
     fn raise_feature_level(&mut self, level: u32) {
         self.0.raise_feature_level(level);
+    }
+
+    fn has_small_snapshots() -> bool {
+        true
     }
 
     fn begin_snapshot(&mut self) -> Bytes {

@@ -16,12 +16,17 @@ use crate::messages::answer::{Failure, Leadership, MAX_COMMAND_BYTES};
 /// The maximum size of a node message's header: a formation record of 64 members with the longest host names.
 pub(crate) const MAX_HEADER_BYTES: usize = 32 << 10;
 
+/// The maximum size of a frame from a peer.
+pub(crate) const MAX_PEER_FRAME_BYTES: usize = 8 << 20;
+
 /// From this version of the links on, a follower keeps the chunks of a snapshot that arrive while it stores an earlier one.
 pub(crate) const STREAMED_CHUNKS_VERSION: u32 = 1;
 /// From this version on, a member reports that its state is missing or behind.
 pub(crate) const STATE_REPORTS_VERSION: u32 = 2;
+/// From this version on, a member vets commands, and takes a large reply in parts.
+pub(crate) const EXTENSIONS_VERSION: u32 = 3;
 /// The version that this release announces.
-pub(crate) const LINK_VERSION: u32 = STATE_REPORTS_VERSION;
+pub(crate) const LINK_VERSION: u32 = EXTENSIONS_VERSION;
 
 /// The maximum size of a reason. Ours are far shorter.
 const MAX_REASON_BYTES: usize = 256;

@@ -228,6 +228,12 @@ pub enum NodeEvent {
         /// How long a committed entry has waited here.
         lag: Duration,
     },
+    /// A snapshot or a command has data in a field that this version of an [`App`](crate::App) does not know.
+    #[non_exhaustive]
+    FieldDropped {
+        /// Where the field is.
+        path: String,
+    },
     /// This server has been unable to serve for some seconds. Repeated once a minute.
     CannotServe(Trouble),
     /// That is over.
@@ -357,6 +363,7 @@ impl std::fmt::Display for NodeEvent {
             Self::LeaderLags { to, lag } => {
                 write!(f, "transferring the leadership to {to}: this node's state machine is {} s behind", lag.as_secs())
             }
+            Self::FieldDropped { path } => write_dropped_field(f, path),
             Self::CannotServe(trouble) => write!(f, "cannot serve clients: {trouble}"),
             Self::ServesAgain => f.write_str("serving clients again"),
             Self::Overloaded { waited } => write!(
@@ -381,6 +388,14 @@ fn write_differing_states(
     write!(f, "ALARM: the states at {index} differ and no majority agrees on one:")?;
     hashes.iter().try_for_each(|(id, hash)| write!(f, " {id}={hash:032x}"))?;
     f.write_str("; start the stopped nodes, so that a majority can decide, or check that `apply` is deterministic")
+}
+
+fn write_dropped_field(f: &mut std::fmt::Formatter<'_>, path: &str) -> std::fmt::Result {
+    write!(
+        f,
+        "dropping the data in the field `{path}`, which this version of the program does not know; if that is a mistake, \
+         start the other version before this node takes a snapshot"
+    )
 }
 
 fn write_contested(f: &mut std::fmt::Formatter<'_>, cluster: ClusterId, id: NodeId) -> std::fmt::Result {

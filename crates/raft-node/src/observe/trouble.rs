@@ -17,6 +17,8 @@ pub enum Trouble {
     Restoring,
     /// Its disk has lost entries, which only another member can supply.
     LogIncomplete,
+    /// During an upgrade, the nodes of its version have different states, and no majority agrees with it.
+    StatesDiffer,
     /// It knows no leader.
     NoLeader,
     /// A committed entry has waited so long for the state machine.
@@ -44,6 +46,10 @@ impl fmt::Display for Trouble {
             Self::LogIncomplete => f.write_str(
                 "the disk has lost entries, which no member has supplied yet; start the stopped members, or use \
                  `recover` if all are running",
+            ),
+            Self::StatesDiffer => f.write_str(
+                "the upgraded nodes have different states, so reads are refused and the feature level stays; roll back, and \
+                 let new fields change only once `Committed::level` has risen",
             ),
             Self::NoLeader => f.write_str("no leader is known; check that a majority of the voters is reachable"),
             Self::NotApplying(lag) => write!(

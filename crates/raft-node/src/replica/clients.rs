@@ -5,11 +5,13 @@ use std::time::Duration;
 use bytes::Bytes;
 use raft_core::{Input, Instant, LogIndex, LogPosition, NodeId};
 
+use super::large_replies::MAX_WHOLE_REPLY_BYTES;
 use super::pending::{self, Kind, NEVER, PendingRequest, RequestId, Requester};
 use super::requests::{QueuedCommand, Route, Ticket};
 use super::{MemberRequest, Replica, Request};
 use crate::machine::StateMachine;
-use crate::messages::answer::{Answer, Failure};
+use crate::messages::answer::{Answer, Failure, MAX_COMMAND_BYTES};
+use crate::messages::peer::EXTENSIONS_VERSION;
 use crate::observe::recorder::Observation;
 
 /// How often deadlines are checked.
@@ -27,6 +29,7 @@ impl<M: StateMachine, W> Replica<M, W> {
                 self.admit_command(client, origin, Route::ToLeader, command, deadline)
             }
             Request::ProposeIn(term, command) => self.admit_command(client, 0, Route::InTerm(term), command, deadline),
+            Request::Vet(command) => self.admit_question(client, command, deadline),
             Request::Read => self.admit_read(client, deadline),
             Request::ReadLocal { revision } => self.admit_local_read(client, revision, deadline),
 
@@ -42,7 +45,10 @@ impl<M: StateMachine, W> Replica<M, W> {
 
             Request::CopyState { covers } => {
                 if let Some(request) = self.admit(Kind::StateCopy, None, client, deadline) {
-                    self.snapshots.begin_copy(&mut self.shared, request, covers);
+                    match self.check_copy(covers.unwrap_or(self.shared.applied)) {
+                        Ok(()) => self.snapshots.begin_copy(&mut self.shared, request, covers),
+                        Err(failure) => self.shared.fail(request, failure),
+                    }
                 }
             }
             Request::ContinueCopy(place) => {
@@ -72,6 +78,16 @@ impl<M: StateMachine, W> Replica<M, W> {
             .admit_command(&mut self.shared, QueuedCommand { ticket, command, origin, route, arrived, deadline });
     }
 
+    fn admit_question(&mut self, client: Requester<W>, command: Bytes, deadline: Instant) {
+        let Some(request) = self.admit(Kind::Read, None, client, deadline) else { return };
+        if command.len() > MAX_COMMAND_BYTES {
+            return self.shared.fail(request, Failure::TooLarge);
+        }
+
+        let earlier = self.membership.earlier_versions(&self.shared);
+        self.vetting.ask(&mut self.shared, request, command, &earlier);
+    }
+
     fn admit_read(&mut self, client: Requester<W>, deadline: Instant) {
         self.shared.counters.reads += 1;
         let Some(request) = self.admit(Kind::Read, None, client, deadline) else { return };
@@ -86,7 +102,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.shared.counters.local_reads += 1;
         let Some(request) = self.admit(Kind::Read, None, client, deadline) else { return };
 
-        if self.machine.revision() >= revision && self.shared.is_state_usable() {
+        if self.machine.revision() >= revision && self.shared.is_state_usable() && !self.state_check.is_disputed() {
             self.shared.answer(request, Answer::ReadReady);
         } else if let Some(refusal) = self.refusal_to_read() {
             self.shared.fail(request, refusal);
@@ -101,7 +117,8 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     fn refusal_to_read(&self) -> Option<Failure> {
-        if self.is_quarantined() { Some(Failure::NoLeader) } else { self.requests.refusal(&self.shared) }
+        let is_in_doubt = self.is_quarantined() || self.state_check.is_disputed();
+        if is_in_doubt { Some(Failure::NoLeader) } else { self.requests.refusal(&self.shared) }
     }
 
     pub(super) fn admit_transfer(&mut self, requester: Requester<W>, to: Option<NodeId>, deadline: Instant) {
@@ -120,6 +137,7 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     /// Keeps the file of a snapshot at `covers` or later for a while. `None` if one has to be taken first.
     pub(crate) fn keep_snapshot(&mut self, covers: LogIndex) -> Result<Option<LogPosition>, Failure> {
+        self.check_copy(covers)?;
         self.snapshots.keep_for_copy(&self.shared, covers)
     }
 
@@ -177,10 +195,23 @@ impl<M: StateMachine, W> Replica<M, W> {
     fn reply(&mut self, requester: Requester<W>, answer: Answer) {
         match requester {
             Requester::Client(waiter) => self.answers.push((waiter, answer)),
-            Requester::Follower { id, forward } => {
-                self.shared.messages.extend(pending::reply_to_follower(forward, answer).map(|reply| (id, reply)));
-            }
+            Requester::Follower { id, forward } => self.reply_to_follower(id, forward, answer),
         }
+    }
+
+    fn reply_to_follower(&mut self, id: NodeId, forward: u64, mut answer: Answer) {
+        if let Answer::Applied(reply) = &answer
+            && reply.len() > MAX_WHOLE_REPLY_BYTES
+        {
+            if self.membership.link_version_of(&self.shared, id) >= EXTENSIONS_VERSION {
+                return self.large_replies.begin(&mut self.shared, (id, forward), reply.clone());
+            }
+
+            // An earlier release would close its link, and fail all other commands too.
+            answer = Answer::Failed(Failure::Timeout);
+        }
+
+        self.shared.messages.extend(pending::reply_to_follower(forward, answer).map(|reply| (id, reply)));
     }
 
     /// Answers the requests whose deadline has passed, and the commands that would miss theirs.
@@ -204,6 +235,10 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
 
         self.membership.try_changes(&mut self.shared);
+        self.large_replies.drop_stalled(self.shared.now);
+
+        let earlier = self.membership.earlier_versions(&self.shared);
+        self.vetting.tick(&mut self.shared, &earlier, |request| self.pending.has(request));
     }
 
     // --- stopping ------------------------------------------------------------------------------------------------

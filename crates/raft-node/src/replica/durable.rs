@@ -39,7 +39,6 @@ pub(super) struct DurableState {
     work: Option<Work>,
     /// Whether a snapshot is being written. It may have been abandoned.
     is_writing: bool,
-    jobs: Vec<MachineJob>,
 }
 
 /// What the machine is doing.
@@ -71,11 +70,6 @@ impl DurableState {
     pub(super) const fn importing(&self) -> Option<LogPosition> {
         if let Some(Work::Import(last)) = self.work { Some(last) } else { None }
     }
-
-    fn begin(&mut self, work: Work, job: MachineJob) {
-        self.work = Some(work);
-        self.jobs.push(job);
-    }
 }
 
 impl<M: StateMachine, W> Replica<M, W> {
@@ -106,11 +100,6 @@ impl<M: StateMachine, W> Replica<M, W> {
         Ok(())
     }
 
-    /// Returns the jobs for a [`Durable`](crate::Durable) machine.
-    pub(crate) fn take_machine_jobs(&mut self) -> Vec<MachineJob> {
-        self.durable.as_mut().map(|durable| std::mem::take(&mut durable.jobs)).unwrap_or_default()
-    }
-
     /// Gives an idle machine its next work.
     pub(super) fn advance_durable(&mut self) {
         self.serve_followers_with_data();
@@ -122,7 +111,8 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
         if let Some(snapshot) = &self.shared.restoring {
             let mark = Mark { cluster: *cluster, last: snapshot.last };
-            return durable.begin(Work::Import(snapshot.last), MachineJob::Import(mark));
+            durable.work = Some(Work::Import(snapshot.last));
+            return self.shared.machine_jobs.push(MachineJob::Import(mark));
         }
         // Only now is the machine's state that of the last applied entry, which a snapshot and the next batch both need.
         let is_in_step = durable.mark == self.shared.applied && self.shared.is_state_usable();
@@ -133,10 +123,10 @@ impl<M: StateMachine, W> Replica<M, W> {
         // After a repair, the machine has had the last entries before the disk.
         if !durable.is_writing
             && durable.mark <= raft.durable_index()
-            && let Some((snapshot, has_data)) = self.snapshots.delegate(&self.shared, &mut self.machine)
+            && let Some((snapshot, has_data)) = self.snapshots.delegate(&self.shared)
         {
             durable.is_writing = true;
-            durable.jobs.push(MachineJob::Snapshot { snapshot, has_data });
+            self.shared.machine_jobs.push(MachineJob::Snapshot { snapshot, has_data });
         }
 
         let safe = raft.commit_index().min(raft.durable_index());
@@ -145,7 +135,8 @@ impl<M: StateMachine, W> Replica<M, W> {
         let end = compared.map_or(safe, |compared| compared.min(safe));
         let entries = self.evicted.to_apply(raft.log(), durable.mark).take_while(|entry| entry.position.index <= end);
         if let Some((batch, last)) = batch_of(entries, self.shared.applied_level) {
-            durable.begin(Work::Batch, MachineJob::Apply { batch, mark: Mark { cluster: *cluster, last } });
+            durable.work = Some(Work::Batch);
+            self.shared.machine_jobs.push(MachineJob::Apply { batch, mark: Mark { cluster: *cluster, last } });
         }
     }
 
@@ -186,6 +177,7 @@ impl<M: StateMachine, W> Replica<M, W> {
                     self.use_restored(&snapshot);
                 }
             }
+            MachineDone::Returned(_) | MachineDone::ReadBack(_) => unreachable!("these are from a typed machine"),
             MachineDone::Written(written) => {
                 durable.is_writing = false;
                 if self.snapshots.is_in_progress() {

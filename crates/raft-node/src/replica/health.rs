@@ -121,6 +121,8 @@ impl<M: StateMachine, W> Replica<M, W> {
             Some(Trouble::LogIncomplete)
         } else if self.is_quarantined() {
             Some(Trouble::NoState)
+        } else if self.state_check.is_disputed() {
+            Some(Trouble::StatesDiffer)
         } else if self.leader().is_none() {
             Some(Trouble::NoLeader)
         } else if lag >= MAX_LAG {

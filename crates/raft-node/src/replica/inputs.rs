@@ -55,6 +55,8 @@ pub enum Request {
     ProposeFor { origin: u64, command: Bytes },
     /// Applies a command only if this server leads in this term.
     ProposeIn(Term, Bytes),
+    /// Asks a member with an earlier version of the program about a typed command. The reply is its objection, or empty.
+    Vet(Bytes),
     /// Waits until a read of the state machine is linearizable (§6.4).
     Read,
     /// Waits until this server's state machine has reached `revision`. No other server is involved.
@@ -78,6 +80,6 @@ pub enum Completion<M> {
     Snapshot(SnapshotDone<M>),
     /// From the log's reader.
     LogRead(LogReadDone),
-    /// From a durable machine.
+    /// From a durable or a typed machine.
     Machine(MachineDone),
 }

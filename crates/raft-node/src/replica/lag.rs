@@ -2,6 +2,7 @@
 //! take a second.
 
 use std::collections::VecDeque;
+use std::ops::Range;
 use std::time::Duration;
 
 use raft_core::{Instant, LogIndex};
@@ -27,6 +28,13 @@ impl Lag {
         };
         if is_due && self.marks.len() < MAX_MARKS {
             self.marks.push_back((commit, now));
+        }
+    }
+
+    /// Takes a pause that has just ended out of the lag.
+    pub(super) fn excuse(&mut self, pause: Range<Instant>) {
+        for (_, at) in &mut self.marks {
+            *at = at.after(pause.end.since(pause.start)).min(pause.end);
         }
     }
 

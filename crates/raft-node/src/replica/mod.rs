@@ -16,11 +16,14 @@ mod disk_full;
 mod durable;
 mod evicted;
 mod formation;
+mod founding;
 mod health;
 mod hold;
 mod inputs;
 mod lag;
+mod large_replies;
 mod leader_changes;
+mod loans;
 mod log_copy;
 mod log_repair;
 mod membership;
@@ -38,6 +41,7 @@ mod state_check;
 mod state_machine;
 mod status;
 mod succession;
+mod vetting;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -57,8 +61,10 @@ use self::formation::{Contest, Forming};
 use self::health::Health;
 pub use self::hold::LeadershipHold;
 pub use self::inputs::{Completion, PeerEvent, Request};
+use self::large_replies::LargeReplies;
 pub use self::leader_changes::LeaderChange;
 use self::leader_changes::LeaderChanges;
+use self::loans::Loans;
 use self::log_copy::LogCopies;
 pub use self::log_copy::{EntryId, LogCopy};
 use self::log_repair::LogRepair;
@@ -76,7 +82,8 @@ pub(crate) use self::start::Stored;
 use self::state_check::StateCheck;
 pub use self::status::{MemberStatus, Status};
 use self::succession::Succession;
-use crate::disk::jobs::{DiskCompletion, DiskJob, SnapshotDone, SnapshotJob};
+use self::vetting::Vetting;
+use crate::disk::jobs::{DiskCompletion, DiskJob, MachineDone, MachineJob, SnapshotDone, SnapshotJob};
 use crate::machine::{Need, StateMachine};
 use crate::messages::answer::{Answer, Failure};
 use crate::messages::peer::{PeerMessage, STATE_REPORTS_VERSION};
@@ -135,6 +142,9 @@ pub struct Replica<M: StateMachine, W> {
     machine: M,
     /// Present if the machine works on another thread.
     durable: Option<DurableState>,
+    loans: Loans<M>,
+    vetting: Vetting,
+    large_replies: LargeReplies,
     pending: Pending<W>,
     answers: Vec<(W, Answer)>,
     /// Present until the cluster has formed.
@@ -275,6 +285,7 @@ impl<M: StateMachine, W> Replica<M, W> {
 
         // A quarantined leader's commands are applied on other servers only, so it could never answer them.
         let refusal = self.disk_full.refusal(&self.shared).or(self.shared.is_quarantined.then_some(Failure::NoLeader));
+        self.requests.waits_for_level = self.raise_first_level();
         self.requests.send_batches(&mut self.shared, refusal);
         if std::mem::take(&mut self.is_lease_used) {
             self.shared.step(Input::LeaseUsed);
@@ -295,7 +306,12 @@ impl<M: StateMachine, W> Replica<M, W> {
 
         if self.durable.is_some() {
             self.advance_durable();
-        } else if let Err(error) = self.snapshots.advance(&mut self.shared, &mut self.machine) {
+        } else if self.machine.typed().is_some() {
+            self.advance_loans();
+        } else {
+            self.snapshots.begin_if_due(&self.shared, &mut self.machine);
+        }
+        if let Err(error) = self.snapshots.advance(&self.shared, &mut self.machine) {
             let reason = format!("the state machine cannot read its state: {error}");
             self.handle_snapshot_done(SnapshotDone::NotTaken { reason });
         }
@@ -318,11 +334,17 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     // --- jobs ----------------------------------------------------------------------------------------------------
 
+    pub(crate) fn take_machine_jobs(&mut self) -> Vec<MachineJob> {
+        std::mem::take(&mut self.shared.machine_jobs)
+    }
+
     pub(crate) fn handle_completion(&mut self, completion: Completion<M>) {
         match completion {
             Completion::Disk { done, took } => self.handle_disk_done(done, took),
             Completion::Snapshot(done) => self.handle_snapshot_done(done),
             Completion::LogRead(done) => self.handle_log_read_done(done),
+            Completion::Machine(MachineDone::Returned(returned)) => self.handle_returned(returned),
+            Completion::Machine(MachineDone::ReadBack(result)) => self.handle_read_back(result),
             Completion::Machine(done) => self.handle_machine_done(done),
         }
     }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use raft_core::{Body, ClusterId, Input, Message, NodeId};
+use raft_core::{Body, ClusterId, Input, LogIndex, Message, NodeId};
 use raft_net::LinkKind;
 use raft_net::peer::SendError;
 
@@ -12,6 +12,7 @@ use super::shared::Formed;
 use super::{PeerEvent, PeerIdentity, Replica, formation};
 use crate::machine::StateMachine;
 use crate::messages::answer::{Answer, Failure};
+use crate::messages::extension::Extension;
 use crate::messages::peer::PeerMessage;
 use crate::messages::state_report::{REPORT_INDEX, StateReport};
 use crate::observe::recorder::Observation;
@@ -74,6 +75,10 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
 
         shared.record(Observation::Received(from.id, &message));
+        if let Some(extension) = Extension::from_message(&message) {
+            return self.handle_extension(from.id, extension);
+        }
+
         match message {
             PeerMessage::Raft(Message { body: Body::AppendEntries { entries, .. }, .. })
             | PeerMessage::Before { entries }
@@ -119,13 +124,7 @@ impl<M: StateMachine, W> Replica<M, W> {
                     self.rank_followers();
                 }
             }
-            PeerMessage::CompareState { index } => {
-                if let Some(leadership) = shared.leadership().filter(|leadership| leadership.leader == from.id) {
-                    self.catch_ups.note_leader_log(leadership.term, index);
-                }
-                self.state_check.handle_compare_state(shared, from, index);
-                self.send_state_hash();
-            }
+            PeerMessage::CompareState { index } => self.handle_compare_state(from, index),
             PeerMessage::StateHash { index, hash } => {
                 let finding = self.state_check.handle_state_hash(shared, from, index, hash);
                 self.handle_finding(finding);
@@ -145,8 +144,43 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
     }
 
+    fn handle_compare_state(&mut self, from: PeerIdentity, index: LogIndex) {
+        let Some(leadership) = self.leadership().filter(|leadership| leadership.leader == from.id) else { return };
+        self.catch_ups.note_leader_log(leadership.term, index);
+
+        if self.shared.is_member(from) {
+            self.begin_comparison(index);
+        }
+    }
+
+    fn handle_extension(&mut self, from: NodeId, extension: Extension) {
+        let shared = &mut self.shared;
+
+        match extension {
+            Extension::Vet { id, command } => {
+                let objection = self.machine.typed().and_then(|typed| typed.objection_to(&command));
+                shared.send(from, Extension::Vetted { id, objection }.to_message());
+            }
+            Extension::Vetted { id, objection } => self.vetting.handle_answer(shared, id, objection),
+
+            Extension::NextPart { id, offset } => self.large_replies.send_part(shared, (from, id), offset),
+            Extension::ReplyPart { id, offset, data, is_last } => {
+                if self.requests.is_forwarded(from, id)
+                    && let Some(reply) = self.large_replies.handle_part(shared, (from, id), offset, &data, is_last)
+                {
+                    self.requests.handle_forward_answered(shared, from, id, Answer::Applied(reply));
+                }
+            }
+        }
+    }
+
     fn handle_lost_message(&mut self, to: NodeId, message: &PeerMessage, why: SendError) {
         self.shared.record(Observation::Lost(to, message, why));
+
+        if let Some(Extension::Vet { id, .. }) = Extension::from_message(message) {
+            let earlier = self.membership.earlier_versions(&self.shared);
+            self.vetting.handle_lost(&mut self.shared, id, to, &earlier);
+        }
 
         match message {
             PeerMessage::Raft(_) if message.link() == LinkKind::Bulk => {

@@ -17,7 +17,7 @@ use super::cluster_clock::ClusterClock;
 use super::hold::{Delayed, Holds};
 use super::lag::Lag;
 use super::pending::RequestId;
-use crate::disk::jobs::DiskJob;
+use crate::disk::jobs::{DiskJob, MachineJob};
 use crate::messages::answer::{Answer, Failure, Leadership};
 use crate::messages::peer::PeerMessage;
 use crate::observe::counters::Counters;
@@ -53,6 +53,8 @@ pub(super) struct Shared {
     pub(super) restoring: Option<Snapshot>,
     /// The state is wrong: nothing is applied or read until a snapshot has replaced it.
     pub(super) is_quarantined: bool,
+    /// Since when a typed machine has lent its app. Nothing is applied or read meanwhile.
+    pub(super) lent_since: Option<Instant>,
     pub(super) is_stopping: bool,
     pub(super) holds: Holds,
     /// Whether the driver reads the log back, so that entries may be evicted.
@@ -61,6 +63,7 @@ pub(super) struct Shared {
     pub(super) counters: Counters,
     pub(super) messages: Vec<(NodeId, PeerMessage)>,
     pub(super) disk_jobs: Vec<DiskJob>,
+    pub(super) machine_jobs: Vec<MachineJob>,
     pub(super) answers: Vec<(RequestId, Answer)>,
     pub(super) events: Vec<NodeEvent>,
     pub(super) recorder: Recorder,
@@ -118,6 +121,7 @@ impl Shared {
             is_between_slices: false,
             restoring: None,
             is_quarantined: false,
+            lent_since: None,
             is_stopping: false,
             holds: Holds::default(),
             is_log_on_disk: false,
@@ -125,6 +129,7 @@ impl Shared {
             counters: Counters::default(),
             messages: Vec::new(),
             disk_jobs: Vec::new(),
+            machine_jobs: Vec::new(),
             answers: Vec::new(),
             events: Vec::new(),
             consequences: VecDeque::new(),

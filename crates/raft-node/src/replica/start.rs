@@ -9,7 +9,9 @@ use super::disk_full::DiskFull;
 use super::evicted::Evicted;
 use super::formation::{Contest, Forming};
 use super::health::Health;
+use super::large_replies::LargeReplies;
 use super::leader_changes::LeaderChanges;
+use super::loans::Loans;
 use super::log_copy::LogCopies;
 use super::log_repair::LogRepair;
 use super::membership::Membership;
@@ -22,6 +24,7 @@ use super::shared::{Formed, Shared};
 use super::snapshot::Snapshots;
 use super::state_check::StateCheck;
 use super::succession::Succession;
+use super::vetting::Vetting;
 use super::{APPLY_BUDGET, MAX_EFFORT_PER_ITERATION, Replica};
 use crate::disk::jobs::DiskCompletion;
 use crate::error::StartError;
@@ -76,6 +79,9 @@ impl<M: StateMachine, W> Replica<M, W> {
         Ok(Self {
             machine,
             durable: None,
+            loans: Loans::default(),
+            vetting: Vetting::default(),
+            large_replies: LargeReplies::default(),
             pending: Pending::default(),
             answers: Vec::new(),
             forming,
@@ -106,6 +112,7 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     /// Gives each topic its part of the settings.
     pub(crate) fn configure<D: Disk>(&mut self, settings: Settings, storage: &Storage<D>) {
+        self.loans.has_threads = settings.lends_apps;
         self.stopwatch = settings.stopwatch;
         self.slice_effort = settings.slice_effort.unwrap_or(self.slice_effort);
         self.use_priority(settings.leader_priority);
@@ -164,6 +171,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     /// Notes the size of the snapshot that this server started from.
     pub(crate) fn use_snapshot_size(&mut self, size_bytes: u64) {
         self.snapshots.note_size(size_bytes);
+        self.loans.size_bytes = size_bytes;
         self.catch_ups.note_snapshot_size(size_bytes);
     }
 }

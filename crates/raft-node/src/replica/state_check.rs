@@ -11,7 +11,10 @@
 //! that restores one hashes it again: if another server rejects the leader's snapshot, the leader checks it, and
 //! quarantines itself likewise.
 //!
-//! If states differ and no majority agrees on one, it is unknown which is right. That raises an alarm and nothing more.
+//! If states differ and no majority agrees on one, it is unknown which is right. That raises an alarm.
+//!
+//! The hash of a typed machine depends on the version of its program, so only members of one version compare theirs. If they differ
+//! during an upgrade, the cause is most likely the new version. They then serve no reads, since a rollback is still possible.
 //!
 //! [`Input::StateLost`]: raft_core::Input::StateLost
 
@@ -34,7 +37,10 @@ pub(super) struct StateCheck {
     compare_at: Instant,
     /// When that was last due.
     compared_at: Instant,
+    /// A state that takes long to hash is not compared again before this time.
+    rested_at: Instant,
     round: Option<Round>,
+    is_disputed: bool,
     /// The members that the last round did not find equal to the others.
     missed: BTreeSet<NodeId>,
 }
@@ -45,6 +51,16 @@ struct Round {
     index: LogIndex,
     /// The hash of each server that has sent one, this one included; at most one per member.
     hashes: BTreeMap<NodeId, u128>,
+    versions: Versions,
+}
+
+/// What the versions of a typed machine mean for a comparison.
+#[derive(Debug, Default)]
+pub(super) struct Versions {
+    /// The members whose hashes cannot be compared with this server's.
+    pub(super) others: BTreeSet<NodeId>,
+    /// Whether the cluster is below the level of this server's version.
+    pub(super) is_upgrade: bool,
 }
 
 /// The result of a hash.
@@ -60,7 +76,14 @@ pub(super) enum Finding {
 
 impl StateCheck {
     pub(super) fn new(now: Instant, interval: Duration) -> Self {
-        Self { compare_at: now.after(interval), compared_at: now, round: None, missed: BTreeSet::new() }
+        Self {
+            compare_at: now.after(interval),
+            compared_at: now,
+            rested_at: now,
+            round: None,
+            is_disputed: false,
+            missed: BTreeSet::new(),
+        }
     }
 
     /// When [`StateCheck::tick`] is next due.
@@ -70,7 +93,17 @@ impl StateCheck {
 
     /// Brings the next comparison forward.
     pub(super) fn hurry(&mut self) {
-        self.compare_at = self.compare_at.min(self.compared_at.after(HURRIED_INTERVAL));
+        self.compare_at = self.compare_at.min(self.compared_at.after(HURRIED_INTERVAL)).max(self.rested_at);
+    }
+
+    pub(super) fn rest_until(&mut self, time: Instant) {
+        self.rested_at = time;
+        self.compare_at = self.compare_at.max(time);
+    }
+
+    /// Whether this server's state differs from another during an upgrade, and no majority has confirmed it.
+    pub(super) const fn is_disputed(&self) -> bool {
+        self.is_disputed
     }
 
     /// Whether the last comparison missed this member, or found its state to differ.
@@ -88,23 +121,9 @@ impl StateCheck {
         shared.is_leader() && !shared.is_quarantined
     }
 
-    /// Begins a round as leader, at the end of the log: no server can have applied more, as long as that entry is not
-    /// committed.
-    pub(super) fn compare(&mut self, shared: &mut Shared) {
-        let Some(index) = shared.raft().map(|raft| raft.log().last_index()) else { return };
-        shared.send_to_other_members(&PeerMessage::CompareState { index });
-        self.begin_round(shared, index);
-    }
-
-    pub(super) fn handle_compare_state(&mut self, shared: &mut Shared, from: PeerIdentity, index: LogIndex) {
-        if shared.leader() == Some(from.id) && shared.is_member(from) {
-            self.begin_round(shared, index);
-        }
-    }
-
-    fn begin_round(&mut self, shared: &mut Shared, index: LogIndex) {
+    pub(super) fn begin_round(&mut self, shared: &mut Shared, index: LogIndex, versions: Versions) {
         self.conclude(shared);
-        self.round = Some(Round { index, hashes: BTreeMap::new() });
+        self.round = Some(Round { index, hashes: BTreeMap::new(), versions });
     }
 
     /// Whether a state at `index` is the one to compare.
@@ -120,8 +139,18 @@ impl StateCheck {
     pub(super) fn send_hash(&mut self, shared: &mut Shared, hash: u128) -> Finding {
         let (own, index) = (shared.id(), shared.applied);
         shared.counters.states_compared += 1;
-        shared.send_to_other_members(&PeerMessage::StateHash { index, hash });
+
+        let members = shared.configuration().into_iter().flat_map(Configuration::members).map(|(id, _)| id);
+        let peers: Vec<NodeId> = members.filter(|id| *id != own && self.is_compared_with(*id)).collect();
+        for peer in peers {
+            shared.send(peer, PeerMessage::StateHash { index, hash });
+        }
+
         self.note_hash(shared, own, hash)
+    }
+
+    fn is_compared_with(&self, id: NodeId) -> bool {
+        self.round.as_ref().is_some_and(|round| !round.versions.others.contains(&id))
     }
 
     pub(super) fn handle_state_hash(
@@ -131,7 +160,7 @@ impl StateCheck {
         index: LogIndex,
         hash: u128,
     ) -> Finding {
-        if self.compares_at(index) && shared.is_member(from) {
+        if self.compares_at(index) && shared.is_member(from) && self.is_compared_with(from.id) {
             self.note_hash(shared, from.id, hash)
         } else {
             Finding::Pending
@@ -147,10 +176,10 @@ impl StateCheck {
         if own.zip(agreed).is_some_and(|(own, agreed)| *own != agreed) {
             return Finding::Diverges(round.index);
         }
-        if !configuration.members().all(|(member, _)| round.hashes.contains_key(&member)) {
+        if !round.is_complete(configuration) {
             return Finding::Pending;
         }
-        let are_equal = !round.differs();
+        let are_equal = !round.differs() && round.versions.others.is_empty();
         self.conclude(shared);
         if are_equal { Finding::AllEqual } else { Finding::Pending }
     }
@@ -161,6 +190,8 @@ impl StateCheck {
             && let Some(configuration) = shared.configuration()
         {
             self.missed = round.missed(configuration);
+            self.is_disputed = round.is_disputed(configuration).unwrap_or(self.is_disputed);
+
             let conclusion = round.conclusion(configuration);
             shared.events.extend(conclusion);
         }
@@ -169,6 +200,7 @@ impl StateCheck {
     /// Drops the current round: this server's state is wrong or being replaced, so its hash means nothing.
     pub(super) fn abandon_round(&mut self) {
         self.round = None;
+        self.is_disputed = false;
     }
 }
 
@@ -177,6 +209,18 @@ impl Round {
     fn agreed(&self, configuration: &Configuration) -> Option<u128> {
         let is_agreed = |hash: &&u128| configuration.is_quorum(|voter| self.hashes.get(&voter) == Some(*hash));
         self.hashes.values().find(is_agreed).copied()
+    }
+
+    fn is_complete(&self, configuration: &Configuration) -> bool {
+        configuration.members().all(|(id, _)| self.hashes.contains_key(&id) || self.versions.others.contains(&id))
+    }
+
+    /// `None` if too few hashes have arrived to know.
+    fn is_disputed(&self, configuration: &Configuration) -> Option<bool> {
+        if !self.versions.is_upgrade || self.agreed(configuration).is_some() {
+            return Some(false);
+        }
+        (self.differs() || self.is_complete(configuration)).then(|| self.differs())
     }
 
     fn differs(&self) -> bool {

@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use raft_core::{Body, Entry, Input, Instant, LogIndex, LogPosition, Message, NodeId, Payload, Raft, Snapshot, Term};
 
-use super::durable::DurableState;
 use super::shared::Formed;
-use super::state_check::Finding;
+use super::state_check::{Finding, Versions};
 use super::{REPLY_BYTES_PER_EFFORT, Replica, snapshot};
 use crate::disk::jobs::{SnapshotDone, SnapshotJob};
 use crate::machine::StateMachine;
+use crate::machine::any_typed::Purpose;
 use crate::messages::answer::Failure;
 use crate::messages::peer::{PeerMessage, STREAMED_CHUNKS_VERSION};
 use crate::observe::event::NodeEvent;
@@ -38,7 +38,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             }
         }
         self.shared.record(Observation::Applied);
-        if !self.is_restoring() {
+        if !self.is_restoring() && !self.is_lent() {
             self.requests.reads.answer_ready(&mut self.shared, self.machine.revision());
         }
     }
@@ -47,7 +47,8 @@ impl<M: StateMachine, W> Replica<M, W> {
     pub(super) fn can_apply(&self) -> bool {
         let is_at_hand = |raft: &Raft| self.evicted.next_to_apply(raft.log(), self.shared.applied).is_some();
         let is_done = self.durable.as_ref().is_none_or(|durable| durable.has(self.shared.applied.next()));
-        self.shared.has_more_to_apply() && is_done && self.shared.raft().is_some_and(is_at_hand)
+        let is_free = self.is_machine_readable() && !self.loans.is_hash_due;
+        self.shared.has_more_to_apply() && is_done && is_free && self.shared.raft().is_some_and(is_at_hand)
     }
 
     /// Whether the machine has memory to free, and nothing better to do.
@@ -123,7 +124,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     /// A lease read returned the latest state if this still returns the term of [`Replica::use_lease`] after the read,
     /// by a clock that is read again: the process may be suspended between any two steps.
     pub fn lease(&self, now: Instant) -> Option<Term> {
-        let raft = self.shared.raft().filter(|_| self.shared.is_state_usable())?;
+        let raft = self.shared.raft().filter(|_| self.shared.is_state_usable() && !self.state_check.is_disputed())?;
         raft.lease_until().filter(|until| now < *until).map(|_| raft.term())
     }
 
@@ -162,26 +163,59 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     /// Compares the states, as the leader does regularly.
     pub(super) fn compare_states(&mut self) {
-        let has_hashes =
-            self.durable.as_ref().map_or_else(|| self.machine.state_hash().is_some(), DurableState::has_hashes);
+        let has_hashes = match &self.durable {
+            Some(durable) => durable.has_hashes(),
+            None => self.machine.typed().is_some() || self.machine.state_hash().is_some(),
+        };
         if !has_hashes {
             // Nothing can be compared.
             return self.membership.raise_level(&mut self.shared);
         }
-        self.state_check.compare(&mut self.shared);
+
+        // A new round would void the hash that is being computed.
+        if self.is_lent() && self.is_at_compared_index() {
+            return;
+        }
+
+        // No server can have applied more than the end of the log, as long as that entry is not committed.
+        let Some(index) = self.shared.raft().map(|raft| raft.log().last_index()) else { return };
+        self.shared.send_to_other_members(&PeerMessage::CompareState { index });
+        self.begin_comparison(index);
+    }
+
+    pub(super) fn begin_comparison(&mut self, index: LogIndex) {
+        let mut versions = Versions::default();
+        if self.machine.typed().is_some() {
+            versions.others = self.membership.other_versions(&self.shared);
+            versions.is_upgrade = self.feature_level() < self.supported_feature_levels().supported;
+        }
+
+        self.state_check.begin_round(&mut self.shared, index, versions);
         self.send_state_hash();
     }
 
-    /// Sends this server's state hash to the other members, if its state is at the compared index.
-    pub(super) fn send_state_hash(&mut self) {
-        if self.state_check.compares_at(self.shared.applied)
+    pub(super) fn is_at_compared_index(&self) -> bool {
+        self.state_check.compares_at(self.shared.applied)
             && self.shared.is_state_usable()
             && !self.shared.is_between_slices
-            && let Some(hash) = self.state_hash()
-        {
-            let finding = self.state_check.send_hash(&mut self.shared, hash);
-            self.handle_finding(finding);
+    }
+
+    /// Sends this server's state hash to the other members, if its state is at the compared index.
+    fn send_state_hash(&mut self) {
+        if !self.is_at_compared_index() {
+            return;
         }
+
+        if self.machine.typed().is_some() {
+            self.loans.is_hash_due = true;
+        } else if let Some(hash) = self.state_hash() {
+            self.send_hash(hash);
+        }
+    }
+
+    pub(super) fn send_hash(&mut self, hash: u128) {
+        let finding = self.state_check.send_hash(&mut self.shared, hash);
+        self.handle_finding(finding);
     }
 
     fn state_hash(&self) -> Option<u128> {
@@ -326,12 +360,23 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.snapshots.submit(SnapshotJob::Restore { last });
     }
 
-    fn handle_restored(&mut self, last: LogPosition, mut machine: Box<M>) {
-        if let Some(snapshot) = self.shared.restoring.take_if(|snapshot| snapshot.last == last) {
-            std::mem::swap(&mut self.machine, &mut machine);
-            self.use_restored(&snapshot);
+    pub(super) fn handle_restored(&mut self, last: LogPosition, mut machine: Box<M>) {
+        if self.is_lent() {
+            self.loans.restored = Some((last, machine));
+            return;
         }
-        self.snapshots.submit(SnapshotJob::Discard(machine));
+
+        let awaited = self.shared.restoring.take_if(|snapshot| snapshot.last == last);
+        if let Some(snapshot) = &awaited {
+            std::mem::swap(&mut self.machine, &mut machine);
+            self.use_restored(snapshot);
+        }
+
+        if awaited.is_some() && self.machine.typed().is_some() {
+            self.lend(Purpose::TakeOver(machine));
+        } else {
+            self.snapshots.submit(SnapshotJob::Discard(machine));
+        }
         self.apply_committed();
     }
 

@@ -230,6 +230,11 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.shared.feature_level()
     }
 
+    /// The level of its program, while the applied entries are below that.
+    pub(crate) fn awaited_level(&self) -> Option<u32> {
+        Some(self.supported_feature_levels().supported).filter(|supported| *supported > self.shared.applied_level)
+    }
+
     /// The members that keep the cluster from the highest feature level that this server supports.
     pub fn level_blocked(&self) -> Vec<LevelBlocked> {
         self.membership.level_blocked(&self.shared, |id| self.state_check.has_missed(id))

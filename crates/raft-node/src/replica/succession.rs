@@ -23,6 +23,9 @@ const VALID_FOR: u32 = 2;
 /// The lag at which a leader transfers leadership. A follower that is as slow has reported that by then.
 const TRANSFER_AT: u32 = 4;
 
+/// For so long a typed machine may encode or hash its state. The next leader would have such pauses too.
+const MAX_LOAN: Duration = Duration::from_secs(30);
+
 /// The pause between two attempts to transfer leadership.
 const TRANSFER_PAUSE: Duration = Duration::from_secs(1);
 
@@ -79,7 +82,8 @@ impl Succession {
     pub(super) fn transfer_if_due(&mut self, shared: &mut Shared, sends_reports: impl Fn(&Shared, NodeId) -> bool) {
         let lag = shared.apply_lag.at(shared.now);
         let can_answer = shared.is_state_usable() && lag < reported_lag(shared) * TRANSFER_AT;
-        if can_answer || shared.now < self.transfer_at || shared.is_transferring() {
+        let is_excused = shared.lent_since.is_some_and(|since| shared.now.since(since) < MAX_LOAN);
+        if can_answer || is_excused || shared.now < self.transfer_at || shared.is_transferring() {
             return;
         }
 

@@ -289,6 +289,11 @@ impl<M: StateMachine, W> Access<'_, M, W> {
         self.replica.trouble()
     }
 
+    /// Why the state of a typed machine can have no snapshot, if it cannot.
+    pub fn snapshot_flaw(&self) -> Option<&str> {
+        self.replica.snapshot_flaw()
+    }
+
     /// For how long nothing has been committed, once that is too long.
     pub fn commit_stall(&self) -> Option<Duration> {
         self.replica.commit_stall()

@@ -4,6 +4,7 @@ use raft_core::Instant;
 
 use super::Server;
 use super::access::Access;
+use super::postponed::ServiceCall;
 use super::service::Service;
 use super::waiter::Waiter;
 use super::work::Work;
@@ -30,6 +31,9 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
             has_answered |= self.answer_readers(now);
             if has_answered {
                 continue;
+            }
+            if self.is_service_paused() {
+                break;
             }
 
             let mut access = Access::to(&mut self.replica);
@@ -83,7 +87,9 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
     fn answer_readers(&mut self, now: Instant) -> bool {
         let mut has_answered = false;
 
-        while let Some(reader) = self.reads.next() {
+        while self.replica.is_machine_readable()
+            && let Some(reader) = self.reads.next()
+        {
             let frames_before = self.replies.frames.len();
             let is_of_service = matches!(reader, Waiter::Service(_));
 
@@ -116,10 +122,7 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
 
     fn deliver(&mut self, now: Instant, waiter: Waiter<M, S::Waiter>, answer: Answer) {
         match (waiter, answer) {
-            (Waiter::Service(waiter), answer) => {
-                let mut access = Access::to(&mut self.replica);
-                self.service.handle_answer(now, waiter, answer, &mut access, &mut self.replies);
-            }
+            (Waiter::Service(waiter), answer) => self.call_service(now, ServiceCall::Answer(waiter, answer)),
 
             (Waiter::Read(read), Answer::ReadReady) => read(Ok(self.replica.machine())),
             (Waiter::Read(read), Answer::Failed(failure)) => read(Err(failure)),

@@ -14,6 +14,7 @@ mod batches;
 pub(crate) mod caller;
 pub(crate) mod event;
 pub(crate) mod handshake_rules;
+mod postponed;
 mod read_queue;
 pub(crate) mod service;
 pub(crate) mod start;
@@ -23,8 +24,9 @@ pub(crate) mod work;
 use raft_core::Instant;
 
 use self::access::Access;
-use self::event::{ClientEvent, Event};
-use self::handshake_rules::{ConnectionId, SharedView};
+use self::event::Event;
+use self::handshake_rules::SharedView;
+use self::postponed::ServiceCall;
 use self::read_queue::ReadQueue;
 use self::service::{Replies, Service};
 use self::start::Randomness;
@@ -42,6 +44,7 @@ pub struct Server<M: StateMachine, S: Service<M>> {
     randomness: Randomness,
     view: SharedView,
     replies: Replies,
+    postponed: Vec<ServiceCall<S::Waiter>>,
     /// Reads that may be answered and are not yet.
     reads: ReadQueue<Waiter<M, S::Waiter>>,
     /// How often the replica had begun to restore a snapshot when those reads were last looked at.
@@ -87,7 +90,7 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
                 }
             }
             Event::Peer(event) => self.replica.handle_peer_event(event, &mut self.randomness.ids),
-            Event::Client(connection, event) => self.handle_client_event(now, connection, event),
+            Event::Client(connection, event) => self.call_service(now, ServiceCall::Client(connection, event)),
             Event::Request { waiter, request, deadline } => {
                 self.replica.handle_request(waiter, request, deadline);
 
@@ -101,7 +104,10 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
                 // The caller may have stopped waiting.
                 let _ = answer.send(kept);
             }
-            Event::Completed(completion) => self.replica.handle_completion(completion),
+            Event::Completed(completion) => {
+                self.replica.handle_completion(completion);
+                self.resume_service(now);
+            }
             Event::Stop => self.begin_stop(now),
         }
     }
@@ -112,19 +118,6 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
         self.replica.begin_iteration();
 
         now >= self.replica.next_wakeup()
-    }
-
-    #[inline]
-    fn handle_client_event(&mut self, now: Instant, connection: ConnectionId, event: ClientEvent) {
-        match event {
-            ClientEvent::Connected(caller) => self.service.handle_connected(connection, caller),
-            ClientEvent::Frame(frame) => {
-                let mut access = Access::to(&mut self.replica);
-                self.service.handle_frame(now, connection, frame, &mut access, &mut self.replies);
-            }
-            ClientEvent::Pushed { frames, size_bytes } => self.service.handle_pushed(connection, frames, size_bytes),
-            ClientEvent::Left => self.service.handle_left(connection, &mut self.replies),
-        }
     }
 
     fn begin_stop(&mut self, now: Instant) {
@@ -162,6 +155,7 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
     /// Handles a round without work. The next one is the last, unless it has the answers of a server that stops.
     fn settle(&mut self, now: Instant) {
         if let Life::Stopping { until } = self.life
+            && !self.replica.is_lent()
             && (self.is_drained() || now >= until)
         {
             self.fail_pending_requests(now);
@@ -206,6 +200,10 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
 
     /// When the next iteration is due, even without an event.
     pub fn next_wakeup(&self) -> Instant {
+        // All else waits for the end of the loan, which is an event.
+        if self.replica.is_lent() {
+            return self.replica.next_wakeup();
+        }
         if !self.reads.is_empty() {
             return IMMEDIATELY;
         }

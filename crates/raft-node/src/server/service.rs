@@ -26,6 +26,18 @@ pub trait Service<M: StateMachine>: Send + 'static {
         &[]
     }
 
+    /// Whether it may read the app of a typed machine, and must therefore wait while that is lent.
+    #[doc(hidden)]
+    fn reads_machine(&self) -> bool {
+        true
+    }
+
+    /// Whether its copies of the state are whole files, as [`restore`](crate::restore) takes them.
+    #[doc(hidden)]
+    fn copies_files(&self) -> bool {
+        false
+    }
+
     /// Handles a new client, before its first frame.
     fn handle_connected(&mut self, _connection: ConnectionId, _caller: Caller) {}
 

@@ -60,6 +60,7 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
         let DataDir { storage, recovered, log_place, outline, mut snapshots, machine, levels, resumption } = directory;
         let Recovered { hard_state, snapshot, base, entries, incarnation, torn, damage, remains } = recovered;
         let snapshot_bytes = snapshot.as_ref().map_or(0, |snapshot| snapshots.size_bytes(snapshot.last));
+        snapshots.copies_files = service.copies_files();
 
         let process = PeerIdentity { id: settings.node.id, disk: storage.identity().disk, incarnation };
         let config = ReplicaConfig::of(&settings, process, log_place, randomness.seed);
@@ -89,6 +90,7 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
             service,
             randomness,
             replies: Replies::default(),
+            postponed: Vec::new(),
             reads: ReadQueue::default(),
             restores: 0,
             is_settled: false,

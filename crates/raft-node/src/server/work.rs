@@ -32,7 +32,7 @@ pub struct Work<M> {
     pub disk_jobs: Vec<DiskJob>,
     /// Jobs for the snapshots' files.
     pub snapshot_jobs: Vec<SnapshotJob<M>>,
-    /// Jobs for a durable machine.
+    /// Jobs for a durable or a typed machine.
     pub machine_jobs: Vec<MachineJob>,
     /// Reads of evicted entries, which may finish in any order.
     pub log_reads: Vec<LogRead>,

@@ -1,8 +1,6 @@
 //! Runs with random commands, faults and orders of events.
 
-use std::any::Any;
 use std::ops::Range;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -15,6 +13,7 @@ use super::oracle::NewMachine;
 use super::rig::Step;
 use super::violation::{Violation, ViolationKind};
 use crate::machine::StateMachine;
+use crate::machine::panics::caught;
 use crate::messages::answer::Failure;
 
 /// A run has so many periods, each with its own faults.
@@ -55,10 +54,12 @@ pub fn check<M: StateMachine>(
     for seed in seeds {
         let nodes = if seed % 4 == 3 { 5 } else { 3 };
         let mut cluster = Cluster::stopped(seed, nodes, Rc::clone(&new_machine));
-        match catch_unwind(AssertUnwindSafe(|| cluster.play(&mut new_command))) {
+        cluster.rig.program.lends_apps = true;
+
+        match caught(|| cluster.play(&mut new_command)) {
             Ok(result) => result?,
             Err(panic) => {
-                cluster.report(ViolationKind::Failure.finding(format!("a panic: {}", message_of(&*panic))));
+                cluster.report(ViolationKind::Failure.finding(format!("a panic: {panic}")));
                 cluster.violation().map_or(Ok(()), Err)?;
             }
         }
@@ -68,11 +69,6 @@ pub fn check<M: StateMachine>(
         coverage.snapshots_installed += observer.snapshots_installed;
     }
     Ok(coverage)
-}
-
-fn message_of(panic: &(dyn Any + Send)) -> &str {
-    let formatted = panic.downcast_ref::<String>().map(String::as_str);
-    formatted.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or("without a message")
 }
 
 impl<M: StateMachine> Cluster<M> {

@@ -31,7 +31,10 @@
 //! - No node fails or panics, no acknowledged command is lost, and all nodes end with the same state.
 //! - After the faults, every node reports that it is healthy, and serves commands.
 //!
-//! States are compared by their `state_hash`. Without one, their snapshots or exports must be equal byte for byte.
+//! States are compared by their `state_hash`. Without one, their snapshots or exports must be equal byte for byte. The states
+//! and replies of an [`App`](crate::App) are compared as values: the order counts in a `Vec` or a `VecDeque`, but not in a map or a set.
+//!
+//! [`check_upgrade`] compares two versions of an app.
 
 mod chaos;
 mod cluster;
@@ -42,9 +45,11 @@ mod recording;
 #[doc(hidden)]
 pub mod rig;
 mod specimen;
+mod upgrade;
 mod violation;
 
 pub use self::chaos::{Coverage, check};
 pub use self::cluster::Cluster;
 pub use self::host::{File, Host};
+pub use self::upgrade::check_upgrade;
 pub use self::violation::{Violation, ViolationKind};

@@ -9,11 +9,13 @@ use super::host::Host;
 use super::oracle::{NewMachine, Oracle, shown};
 use super::recording::Recording;
 use super::rig::{Probe, Program, ReplicaOf, ServerOf};
+use super::specimen::fingerprint_of_reply;
 use super::violation::{Finding, ViolationKind};
 use crate::error::NodeError;
 use crate::machine::StateMachine;
 use crate::messages::answer::Answer;
 use crate::observe::event::NodeEvent;
+use crate::replica::Settings;
 use crate::server::work::Work;
 
 pub(super) struct Observer<M> {
@@ -26,6 +28,8 @@ pub(super) struct Observer<M> {
     pub(super) proposals: Vec<(Bytes, Option<Answer>)>,
     /// The node whose machine the test has emptied, if any.
     pub(super) emptied: Option<NodeId>,
+    /// Only if the test does not look at a machine between two steps.
+    pub(super) lends_apps: bool,
     pub(super) snapshots_installed: u64,
     pub(super) crashes: u64,
     /// The first violation. Nothing is checked after it.
@@ -41,6 +45,7 @@ impl<M: StateMachine> Observer<M> {
             uncommitted: BTreeMap::new(),
             proposals: Vec::new(),
             emptied: None,
+            lends_apps: false,
             snapshots_installed: 0,
             crashes: 0,
             finding: None,
@@ -59,11 +64,17 @@ impl<M: StateMachine> Observer<M> {
 
     /// Checks that each acknowledged command is in the log, with the reply that its proposer got.
     pub(super) fn check_replies(&mut self) -> Result<(), Finding> {
-        let mut unclaimed: BTreeMap<(&Bytes, &Bytes), usize> = BTreeMap::new();
-        self.oracle.commands().for_each(|applied| *unclaimed.entry(applied).or_default() += 1);
+        let mut machine = self.oracle.fresh();
+        let mut meaning = |reply: &Bytes| fingerprint_of_reply(&mut machine, reply);
+
+        let mut unclaimed: BTreeMap<(&Bytes, u128), usize> = BTreeMap::new();
+        for (command, reply) in self.oracle.commands() {
+            *unclaimed.entry((command, meaning(reply))).or_default() += 1;
+        }
+
         let wrong = self.proposals.iter().find_map(|(command, answer)| {
             let Some(Answer::Applied(reply)) = answer else { return None };
-            let count = unclaimed.get_mut(&(command, reply)).filter(|count| **count > 0);
+            let count = unclaimed.get_mut(&(command, meaning(reply))).filter(|count| **count > 0);
             let is_in_log = count.map(|count| *count -= 1).is_some();
             (!is_in_log).then(|| format!("the command {} got the reply {}", shown(command), shown(reply)))
         });
@@ -136,6 +147,10 @@ impl<M: StateMachine> Program for Observer<M> {
 
     fn launch(&mut self, _: NodeId, host: &Host) -> (M, Probe) {
         ((self.new_machine)(host), Probe::default())
+    }
+
+    fn configure(&mut self, settings: &mut Settings) {
+        settings.lends_apps = self.lends_apps;
     }
 
     fn handle_start(&mut self, now: Instant, server: &mut ServerOf<Self>) {

@@ -27,7 +27,16 @@ pub(super) type NewMachine<M> = Rc<dyn Fn(&Host) -> M>;
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Outcome {
     reply: Option<Bytes>,
+    meaning: Option<u128>,
     state: Fingerprint,
+}
+
+impl Outcome {
+    fn of<M: StateMachine>(machine: &mut M, item: &Item, reply: Option<Bytes>) -> Result<Self, Finding> {
+        let meaning = reply.as_ref().map(|reply| specimen::fingerprint_of_reply(machine, reply));
+        let state = specimen::fingerprint(machine, item.level).map_err(not_taken)?;
+        Ok(Self { reply, meaning, state })
+    }
 }
 
 pub(super) struct Oracle<M> {
@@ -76,8 +85,7 @@ impl<M: StateMachine> Oracle<M> {
         // Before the snapshot is written, which must not show it.
         let reply = specimen::apply(&mut second, &item, 1).map_err(failed)?;
         let chunks = begun.map(|begun| specimen::finish_snapshot(&mut second, begun)).transpose().map_err(not_taken)?;
-        let state = specimen::fingerprint(&mut second, level).map_err(not_taken)?;
-        compare_twins(&item, &right, &Outcome { reply, state })?;
+        compare_twins(&item, &right, &Outcome::of(&mut second, &item, reply)?)?;
 
         if let Some(chunks) = chunks {
             // The snapshot replaces an earlier state, as on a follower that is behind.
@@ -158,7 +166,7 @@ impl<M: StateMachine> Oracle<M> {
         ))
     }
 
-    fn fresh(&mut self) -> M {
+    pub(super) fn fresh(&mut self) -> M {
         self.hosts += 1;
         (self.new_machine)(&Host::new(format!("seed-{}-copy-{}", self.seed, self.hosts)))
     }
@@ -166,7 +174,7 @@ impl<M: StateMachine> Oracle<M> {
 
 fn run<M: StateMachine>(machine: &mut M, item: &Item, effort: usize) -> Result<Outcome, Finding> {
     let reply = specimen::apply(machine, item, effort).map_err(failed)?;
-    Ok(Outcome { reply, state: specimen::fingerprint(machine, item.level).map_err(not_taken)? })
+    Outcome::of(machine, item, reply)
 }
 
 /// Compares two machines that have got the same entries.
@@ -184,8 +192,12 @@ fn compare_twins(item: &Item, one: &Outcome, other: &Outcome) -> Result<(), Find
 }
 
 fn difference(one: &Outcome, other: &Outcome) -> Option<String> {
+    let do_replies_differ = one.meaning != other.meaning;
+
     match (&one.reply, &other.reply) {
-        (Some(one), Some(other)) if one != other => Some(format!("the replies {} and {}", shown(one), shown(other))),
+        (Some(one), Some(other)) if do_replies_differ => {
+            Some(format!("the replies {} and {}", shown(one), shown(other)))
+        }
         _ => are_different(one.state, other.state).then(|| "different states".to_owned()),
     }
 }

@@ -2,12 +2,12 @@
 
 use bytes::Bytes;
 use raft_core::{Entry, Payload};
-use xxhash_rust::xxh3::Xxh3;
+use xxhash_rust::xxh3::{Xxh3, xxh3_128};
 
 use crate::machine::committed::Committed;
 use crate::machine::durable::machine::{Export, MachineError, Mark, SharedMachine};
 use crate::machine::durable::snapshot::{export_chunks, import_chunks};
-use crate::machine::{Need, StateMachine, check_covered};
+use crate::machine::{Need, StateMachine, check_covered, replace_by_restored};
 
 /// Small, so that a small state takes several chunks.
 const CHUNK_BYTES: usize = 100;
@@ -96,20 +96,25 @@ pub(super) fn restore<M: StateMachine>(machine: &mut M, chunks: Vec<Bytes>, last
     if let Some(durable) = machine.durable() {
         return durable.with(|machine| import_chunks(machine, chunks.into_iter().map(Ok), last.mark));
     }
-    *machine = M::restore(&mut chunks.into_iter())?;
+    replace_by_restored(machine, M::restore(&mut chunks.into_iter())?);
     machine.raise_feature_level(last.level);
     Ok(check_covered(last.entry.position, machine.applied_index())?)
+}
+
+/// Stands for a reply. Equal replies of a typed machine may differ in their bytes, as a `HashMap` has no order.
+pub(super) fn fingerprint_of_reply<M: StateMachine>(machine: &mut M, reply: &[u8]) -> u128 {
+    machine.typed().and_then(|typed| typed.fingerprint_of_reply(reply)).unwrap_or_else(|| xxh3_128(reply))
 }
 
 /// `level` is the feature level of the state.
 pub(super) fn fingerprint<M: StateMachine>(machine: &mut M, level: u32) -> Result<Fingerprint, MachineError> {
     let own_hash = match machine.durable() {
         Some(durable) => durable.with(|machine| Ok(machine.hash()))?,
-        None => machine.state_hash(),
+        None => machine.typed().and_then(|typed| typed.fingerprint()).or_else(|| machine.state_hash()),
     };
     let hash = match own_hash {
         Some(hash) => hash,
-        // A typed machine has no hash during an upgrade, and its snapshots may differ in their order.
+        // A machine that wraps a typed one has no hash during an upgrade, and its snapshots may differ in their order.
         None if level < machine.feature_levels().supported => return Ok(None),
         None => {
             let begun = begin_snapshot(machine)?;

@@ -28,6 +28,8 @@ pub enum ViolationKind {
     Durability,
     /// A node has panicked, failed or refused to start, or the cluster does not continue.
     Failure,
+    /// Two versions of an app cannot run side by side, or one cannot continue from the data of the other.
+    Upgrade,
 }
 
 /// A violation within a run.

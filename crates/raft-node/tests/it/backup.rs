@@ -11,7 +11,7 @@ use crate::cluster::n;
 use crate::durable_node::{append, kilobytes, open};
 use crate::machine::{List, command};
 use crate::node::{TIMEOUT, single_node_config};
-use crate::redb_store::Store;
+use crate::redb_store::{Store, write_field};
 use crate::trio::{Numbers, Trio, eventually};
 
 fn numbers() -> Typed<Numbers> {
@@ -141,4 +141,55 @@ async fn a_durable_machine_is_restored_and_recovered() {
     raft_node::recover(path("raft"), &config("recovered"), open(path("machine"))).unwrap();
     let recovered = Node::start(config("recovered"), open(path("recovered machine"))).unwrap();
     assert_eq!(kilobytes(&recovered.handle()).await, at_end);
+}
+
+#[tokio::test]
+async fn terms_rise_from_restore_to_restore_whichever_backup_is_used() {
+    let folder = TempDir::new().unwrap();
+    let backup = |number: usize| folder.path().join(format!("backup-{number}"));
+    let mut terms = Vec::new();
+
+    for (number, from) in [None, Some(0), Some(0), Some(2), Some(2), Some(0)].into_iter().enumerate() {
+        let config = NodeConfig::alone(folder.path().join(number.to_string()));
+        if let Some(from) = from {
+            raft_node::restore::<Typed<Numbers>>(backup(from), &config).unwrap();
+        }
+
+        let node = Node::start(config, numbers()).unwrap();
+        node.handle().backup(backup(number), TIMEOUT).await.unwrap();
+        terms.push(node.handle().status().await.unwrap().term.0);
+        node.shutdown().await.unwrap();
+    }
+
+    // JSON's numbers are exact up to there.
+    terms.push(1 << 53);
+    assert!(terms.is_sorted_by(|earlier, later| earlier < later), "{terms:?}");
+}
+
+#[tokio::test]
+async fn an_app_moves_to_a_durable_machine() {
+    let mut trio = Trio::start(|_| numbers());
+    trio.handle(n(1)).call(3_000, TIMEOUT).await.unwrap();
+    let file = trio.path(n(1), "backup");
+    trio.handle(n(1)).backup(&file, TIMEOUT).await.unwrap();
+    trio.stop_all().await;
+
+    let config = |id| NodeConfig { data_dir: trio.path(n(id), "new"), ..trio.config(n(id)) };
+    let export = |numbers: Numbers, to: &mut dyn std::io::Write| {
+        write_field(to, b"key")?;
+        Ok(write_field(to, &vec![7; numbers.0[0] as usize])?)
+    };
+    raft_node::backup::restore_as_durable(&file, &config(1), export).unwrap();
+
+    let start = |config: NodeConfig| {
+        let machine = open(trio.path(config.id, "machine"));
+        Node::start_on(trio.socket(config.id), config, machine).unwrap()
+    };
+    let first = start(config(1));
+    assert_eq!(append(&first.handle(), 1).await, 4);
+
+    let second = start(NodeConfig { cluster: BTreeMap::new(), join: vec![first.address().to_string()], ..config(2) });
+    let add = MemberRequest::Add { id: n(2), address: second.address().to_string(), becomes_voter: true };
+    first.handle().change_membership(add, TIMEOUT).await.unwrap();
+    assert_eq!(kilobytes(&second.handle()).await, 4);
 }

@@ -17,6 +17,7 @@
 //! - `messages`: the encoding of messages between nodes (rule 11), and the rejection of invalid ones.
 //! - `node`, `connections`, `embedding`: `Node` with threads, sockets and files.
 //! - `typed`, `durable`, `durable_node`, `leadership`, `backup`, `traps`: what a program builds on a node.
+//! - `shapes`, `upgrades`, `loans`, `service_life`: an app through its types, versions, sizes and accidents; `apps` is their cluster.
 //! - `released_driver`: a driver that was written for an earlier release works as it did.
 //! - `test_cluster`: it finds the bugs that are planted in a machine.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test that fails may panic")]
@@ -30,6 +31,7 @@ mod example_nondeterminism;
 mod redb_store;
 
 mod admission;
+mod apps;
 mod backup;
 mod cluster;
 mod commands;
@@ -44,6 +46,7 @@ mod formation;
 mod leader_changes;
 mod leadership;
 mod ledger;
+mod loans;
 mod long_commands;
 mod lost_entries;
 mod machine;
@@ -57,7 +60,9 @@ mod recording;
 mod released_driver;
 mod replay;
 mod router;
+mod service_life;
 mod serving;
+mod shapes;
 mod slow_links;
 mod slow_machines;
 mod snapshot_ahead;
@@ -69,6 +74,7 @@ mod transfers;
 mod traps;
 mod trio;
 mod typed;
+mod upgrades;
 
 /// The example in the documentation runs, and stays as short as promised.
 #[test]

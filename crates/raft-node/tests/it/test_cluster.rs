@@ -1,6 +1,6 @@
 //! The test cluster finds each planted bug of a user's machine, names its kind, and raises no false alarm.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet, VecDeque};
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
@@ -157,4 +157,36 @@ fn a_scripted_cluster_elects_another_leader_and_catches_up() {
 
     cluster.converge().unwrap();
     assert_eq!(cluster.machine(old).numbers, [2]);
+}
+
+/// Replies with a map and a set, which is right. `ORDER` 1 also puts the map's order into the state, and 2 into a reply.
+#[derive(Default, Serialize, Deserialize)]
+struct Board<const ORDER: u8> {
+    scores: HashMap<u8, u64>,
+    queue: Option<VecDeque<u8>>,
+}
+
+impl<const ORDER: u8> App for Board<ORDER> {
+    type Command = u8;
+    type Reply = (HashMap<u8, u64>, HashSet<u8>, Vec<u8>);
+
+    fn apply(&mut self, player: u8, _: Committed) -> Self::Reply {
+        *self.scores.entry(player % 20).or_default() += 1;
+        let players = || self.scores.keys().copied();
+
+        self.queue = (ORDER == 1).then(|| players().collect());
+        (self.scores.clone(), players().collect(), players().filter(|_| ORDER == 2).collect())
+    }
+}
+
+#[test]
+fn the_order_counts_in_lists_and_not_in_maps_or_sets() {
+    fn check<const ORDER: u8>() -> Result<Coverage, Violation> {
+        let new_command = |random| Typed::<Board<ORDER>>::encode(&(random as u8)).unwrap();
+        testing::check(0..2, |_| Typed::<Board<ORDER>>::default(), new_command)
+    }
+
+    assert!(check::<0>().unwrap().commands > 20);
+    assert_finds(check::<1>(), ViolationKind::NotDeterministic, "different states");
+    assert_finds(check::<2>(), ViolationKind::NotDeterministic, "the replies");
 }

@@ -248,6 +248,26 @@ impl<D: Disk> Snapshots<D> {
         Ok(SnapshotPiece { data: data.freeze(), next, file_bytes: reader.source.size_bytes })
     }
 
+    /// Like [`Snapshots::read_data`], with the bytes around the data. Together the pieces are the file.
+    ///
+    /// # Errors
+    /// Like [`Snapshots::read_data`].
+    #[doc(hidden)]
+    pub fn read_file(
+        &mut self,
+        last: LogPosition,
+        from: Option<SnapshotPlace>,
+        enough_bytes: usize,
+    ) -> Result<SnapshotPiece, SnapshotError> {
+        let verified = self.read_data(last, from, enough_bytes)?;
+        let start = from.map_or(0, |place| place.offset);
+        let end = verified.next.map_or(verified.file_bytes, |place| place.offset);
+
+        let size_bytes = usize::try_from(end - start).expect("as much was just read");
+        let data = self.open_source(&name_of(last), last)?.read(start, size_bytes)?;
+        Ok(SnapshotPiece { data, ..verified })
+    }
+
     /// Returns the last included entries of all snapshots, oldest first.
     ///
     /// # Errors

@@ -5,6 +5,7 @@ use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
+use kv_client::file_kinds::index_of_snapshot_file;
 use kv_store::protocol::AnnexStatus;
 use kv_store::{Limits, SnapshotCheck};
 use raftd_syntax::progress::Progress;
@@ -67,8 +68,8 @@ impl Command for Backup {
 
 pub(crate) struct BackedUp {
     pub(crate) file: String,
-    /// The revision of the state in the backup.
-    pub(crate) revision: u64,
+    /// The revision of the state in the backup; `None` for the state machine of another program.
+    pub(crate) revision: Option<u64>,
     pub(crate) bytes: u64,
     /// The log index of its last command. Unlike the revision, that also rises with the writes of Redis clients.
     pub(crate) index: Option<u64>,
@@ -82,7 +83,9 @@ impl Report for BackedUp {
         let of_redis =
             index.zip(*redis).map(|(index, redis)| format!(", index {index}; Redis: {}", redis_data::text(&redis)));
         let file = quote(file.as_bytes());
-        Text::line(format!("backed up to {file}: revision {revision}, {bytes} bytes{}", of_redis.unwrap_or_default()))
+        let of_index = || format!("index {}", index.unwrap_or_default());
+        let moment = revision.map_or_else(of_index, |revision| format!("revision {revision}"));
+        Text::line(format!("backed up to {file}: {moment}, {bytes} bytes{}", of_redis.unwrap_or_default()))
     }
 
     fn json(&self) -> Json {
@@ -156,13 +159,26 @@ async fn copy(session: &Session, form: Form, mut target: Target<'_>) -> Result<B
             format!("the backup from {address} is corrupt: {error}; retry, and compare the nodes with `raftctl hash`");
         CommandError::new(FailureKind::Server, message)
     };
+
+    // The node of another program sends its snapshot file, and verifies each piece of that itself.
+    let mut file_index = None;
     while let Some(chunk) = backup.next().await? {
-        check.push_with_annex(&chunk.data, &mut |block| redis.push(block)).map_err(|error| corrupt(&error))?;
+        if bytes == 0 {
+            file_index = index_of_snapshot_file(&chunk.data);
+        }
+        if file_index.is_none() {
+            check.push_with_annex(&chunk.data, &mut |block| redis.push(block)).map_err(|error| corrupt(&error))?;
+        }
+
         bytes += chunk.data.len() as u64;
         target.write(chunk.data).await?;
         let line = format!("{} of {} MiB from {address}", bytes >> 20, chunk.total_bytes >> 20);
         // A program may read the JSON result from standard error.
         if form == Form::Text { progress.report(&line) } else { progress.show(&line) }
+    }
+
+    if file_index.is_some() {
+        return Ok(BackedUp { file: "-".to_owned(), revision: None, bytes, index: file_index, redis: None });
     }
 
     let index = check.applied_index();
@@ -173,5 +189,5 @@ async fn copy(session: &Session, form: Form, mut target: Target<'_>) -> Result<B
         Err(redis_state::SnapshotError::UnknownVersion(_)) => None,
         Err(error @ redis_state::SnapshotError::Damaged(_)) => return Err(corrupt(&error)),
     };
-    Ok(BackedUp { file: "-".to_owned(), revision, bytes, index, redis })
+    Ok(BackedUp { file: "-".to_owned(), revision: Some(revision), bytes, index, redis })
 }

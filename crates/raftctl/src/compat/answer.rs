@@ -210,7 +210,7 @@ impl Answer {
             Self::Members(members) => Box::new(Membership { members, addresses: Vec::new() }),
             Self::Hashes(all) => Box::new(Compared { all, redis: None, not_covered: Vec::new() }),
             Self::BackedUp { file, revision, bytes } => {
-                Box::new(BackedUp { file, revision, bytes, index: None, redis: None })
+                Box::new(BackedUp { file, revision: Some(revision), bytes, index: None, redis: None })
             }
             Self::Bench(measured) => Box::new(measured),
             Self::Help(text) => Box::new(HelpText(text)),

@@ -130,7 +130,7 @@ async fn run(command: Command, session: &Session, sink: &mut dyn Sink) -> Result
         Command::Hash { revision } => Answer::Hashes(CompareHashes { revision }.run(session, sink).await?.all),
         Command::Backup { file } => {
             let BackedUp { file, revision, bytes, .. } = Backup { file: Some(file) }.run(session, sink).await?;
-            Answer::BackedUp { file, revision, bytes }
+            Answer::BackedUp { file, revision: revision.unwrap_or_default(), bytes }
         }
         Command::Bench(plan) => Answer::Bench(plan.run(session, sink).await?),
         Command::Help { topic } => Answer::Help(Help { topic }.run(session, sink).await?.0),

@@ -11,8 +11,10 @@
 use std::fmt;
 use std::io::{self, Write};
 
-use kv_store::protocol::{EntryText, Quoted};
+use bytes::Bytes;
+use kv_store::protocol::{EntryText, Quoted, Shortened};
 use raft_core::{Configuration, Entry, LogIndex, Payload};
+use raft_node::driver::typed_command_words;
 use redis_state::layout::full_name;
 use redis_state::names::{Action, MAX_NAME_BYTES, PartReader, Subject};
 
@@ -20,12 +22,14 @@ use super::StoppedNode;
 use super::flags::LogFlags;
 use super::output::{note, to_stdout};
 use crate::error::ToolError;
+use crate::other_machine;
 
 /// Runs `raftd log`.
 pub(super) fn run(flags: &LogFlags) -> Result<(), ToolError> {
     if let Some(to) = flags.to.filter(|to| *to < flags.from) {
         return Err(ToolError::Usage(format!("--to {to} is before --from {}", flags.from)));
     }
+    let is_of_store = !other_machine::is_in(&flags.data_dir);
     let StoppedNode { contents, mut log, .. } = StoppedNode::read(&flags.data_dir)?;
     let last = log.last().index;
     if let Some(snapshot) = contents.snapshot.filter(|_| flags.from <= contents.base.index.0) {
@@ -42,7 +46,9 @@ pub(super) fn run(flags: &LogFlags) -> Result<(), ToolError> {
     let wanted = LogIndex(flags.from)..=LogIndex(flags.to.unwrap_or(u64::MAX));
     let mut read = Ok(());
     let entries = log.entries(wanted).map_while(|entry| entry.map_err(|error| read = Err(error)).ok());
-    to_stdout(|output| print_entries(output, entries))?;
+    to_stdout(
+        |output| if is_of_store { print_entries(output, entries) } else { print_of_other_machine(output, entries) },
+    )?;
     Ok(read?)
 }
 
@@ -50,7 +56,7 @@ pub(super) fn run(flags: &LogFlags) -> Result<(), ToolError> {
 pub(crate) fn print_entries(output: &mut dyn Write, entries: impl Iterator<Item = Entry>) -> io::Result<()> {
     let mut parts = PartReader::default();
     for entry in entries {
-        write!(output, "{}", EntryLine(&entry))?;
+        write!(output, "{}", EntryLine(&entry, of_store))?;
         if let Payload::Command(bytes) = &entry.payload
             && let Some(redis_state::Entry::Part(part)) = redis_state::Entry::decode(bytes)
         {
@@ -59,6 +65,18 @@ pub(crate) fn print_entries(output: &mut dyn Write, entries: impl Iterator<Item 
         writeln!(output)?;
     }
     Ok(())
+}
+
+fn print_of_other_machine(output: &mut dyn Write, mut entries: impl Iterator<Item = Entry>) -> io::Result<()> {
+    entries.try_for_each(|entry| writeln!(output, "{}", EntryLine(&entry, of_other_machine)))
+}
+
+fn of_store(command: &Bytes) -> String {
+    redis_state::Entry::decode(command).map_or_else(|| EntryText(command).to_string(), |entry| entry.to_string())
+}
+
+fn of_other_machine(command: &Bytes) -> String {
+    typed_command_words(command).unwrap_or_else(|| Shortened { name: "payload", bytes: command }.to_string())
 }
 
 /// One thing that an entry for Redis clients changes: `deleted="redis/0/a"`.
@@ -84,8 +102,8 @@ impl fmt::Display for SubjectField<'_> {
     }
 }
 
-/// An entry as a line.
-struct EntryLine<'a>(&'a Entry);
+/// An entry as a line, with the function that shows a command.
+struct EntryLine<'a>(&'a Entry, fn(&Bytes) -> String);
 
 impl fmt::Display for EntryLine<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -93,10 +111,7 @@ impl fmt::Display for EntryLine<'_> {
         write!(f, "index={} term={} stamp={} kind=", position.index, position.term, stamp.0)?;
         match payload {
             Payload::Noop => f.write_str("noop"),
-            Payload::Command(bytes) => match redis_state::Entry::decode(bytes) {
-                Some(entry) => write!(f, "command {entry}"),
-                None => write!(f, "command {}", EntryText(bytes)),
-            },
+            Payload::Command(bytes) => write!(f, "command {}", self.1(bytes)),
             Payload::Configuration(configuration) => {
                 write!(f, "configuration {configuration} {}", Members(configuration))
             }

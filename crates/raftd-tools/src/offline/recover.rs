@@ -25,6 +25,7 @@ use super::flags::AllRecoverFlags;
 use super::new_cluster::{FirstNode, summary};
 use super::output::{note, progress, to_stdout};
 use crate::error::ToolError;
+use crate::other_machine;
 
 /// Runs `raftd recover`.
 pub(super) fn run(request: &AllRecoverFlags) -> Result<(), ToolError> {
@@ -83,6 +84,7 @@ struct Surveyed<'a> {
 impl<'a> Surveyed<'a> {
     /// Loads no entries yet.
     fn read(path: &'a PathBuf) -> Result<Self, ToolError> {
+        other_machine::refuse(path)?;
         let disk = FsDisk::open_read_only(path)?;
         progress().report(format_args!("reading {}", path.display()));
         let (found, readable) = survey_from(disk.clone(), LogIndex(u64::MAX))?;

@@ -32,10 +32,15 @@ use super::new_cluster::summary;
 use super::output::{note, to_stdout};
 use super::{StoppedNode, apply_entry};
 use crate::error::ToolError;
+use crate::other_machine;
 
 /// Runs `raftd replay`.
 pub(super) fn run(AllReplayFlags { flags, backup }: &AllReplayFlags) -> Result<(), ToolError> {
     let backup = backup.as_deref().map(BackupFile::check).transpose()?;
+    for directory in flags.diff.iter().chain([&flags.data_dir]) {
+        other_machine::refuse(directory)?;
+    }
+
     let stopped = StoppedNode::read(&flags.data_dir)?;
     match &flags.diff {
         Some(other) => {

@@ -23,16 +23,24 @@ use super::flags::VerifyFlags;
 use super::new_cluster::redis_fields;
 use super::output::{Progress, note, progress, to_stdout};
 use crate::error::ToolError;
+use crate::other_machine;
 
 /// Runs `raftd verify`.
 pub(super) fn run(flags: &VerifyFlags) -> Result<(), ToolError> {
+    let is_of_store = !other_machine::is_in(&flags.data_dir);
+    if !is_of_store {
+        note(format_args!(
+            "this is the state machine of another program: checking the files, but not what their data means"
+        ));
+    }
+
     let disk = FsDisk::open_read_only(&flags.data_dir)?;
     let mut progress = progress();
     let mut verified = verify(disk.clone(), &mut |path| progress.report(format_args!("reading {path}")))?;
     let mut files = Snapshots::new(disk, verified.identity);
     let mut snapshots = Vec::new();
     for last in &verified.snapshots {
-        match check_snapshot(&mut files, *last, &mut progress) {
+        match check_snapshot(&mut files, *last, is_of_store.then(MachineCheck::default), &mut progress) {
             Ok(checked) => snapshots.push(checked),
             Err(SnapshotError::Damaged { path, offset, what }) => {
                 verified.damage.push(Corruption { path, offset, what })
@@ -70,33 +78,39 @@ pub(super) fn run(flags: &VerifyFlags) -> Result<(), ToolError> {
 struct Checked {
     last: LogPosition,
     size_bytes: u64,
-    summary: SnapshotSummary,
-    redis: Option<Summary>,
+    /// `None` for the state of another program.
+    contents: Option<(SnapshotSummary, Option<Summary>)>,
 }
 
 fn check_snapshot(
     files: &mut Snapshots<FsDisk>,
     last: LogPosition,
+    mut check: Option<MachineCheck>,
     progress: &mut Progress,
 ) -> Result<Checked, SnapshotError> {
     let mut reader = files.open_data(last)?;
-    let mut check = MachineCheck::default();
     let mut size_bytes = 0;
     while let Some(chunk) = reader.next_chunk()? {
         size_bytes += chunk.len() as u64;
         progress.report(format_args!("reading the snapshot at {last}: {} MiB", size_bytes >> 20));
-        check.push(&chunk).map_err(|error| reader.damaged(error.reason))?;
+        if let Some(check) = &mut check {
+            check.push(&chunk).map_err(|error| reader.damaged(error.reason))?;
+        }
     }
+
+    let Some(check) = check else { return Ok(Checked { last, size_bytes, contents: None }) };
     let redis = check.redis_summary();
     let (summary, applied) = check.finish().map_err(|error| reader.damaged(error.reason))?;
     check_covered(last, applied).map_err(|error| reader.damaged(error.reason))?;
-    Ok(Checked { last, size_bytes, summary, redis })
+    Ok(Checked { last, size_bytes, contents: Some((summary, redis)) })
 }
 
 impl fmt::Display for Checked {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { last, size_bytes, summary: SnapshotSummary { revision, state_hash, keys }, redis } = self;
-        write!(f, "snapshot at={last} bytes={size_bytes} revision={revision} keys={keys} hash={state_hash}")?;
+        write!(f, "snapshot at={} bytes={}", self.last, self.size_bytes)?;
+
+        let Some((SnapshotSummary { revision, state_hash, keys }, redis)) = &self.contents else { return Ok(()) };
+        write!(f, " revision={revision} keys={keys} hash={state_hash}")?;
         f.write_str(&redis_fields(*redis))
     }
 }

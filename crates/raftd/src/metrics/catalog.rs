@@ -1,12 +1,14 @@
-//! Every metric except those of one gateway, with its name and meaning. `docs/reference/metrics.md` lists the same ones.
+//! Every metric except those of Raft, which `raftd-admin` has, and those of one gateway.
+//! `docs/reference/metrics.md` lists the same ones.
 //!
 //! Where etcd has the same metric, its name and labels are used, with `raftd_` for `etcd_` and `etcd_debugging_`.
 
 use std::sync::atomic::Ordering;
 
 use raft_node::metrics::Limit;
+use raftd_admin::catalog::{RaftSample, add_limits};
+use raftd_admin::families::Families;
 
-use super::families::Families;
 use super::node::NodeSample;
 use super::sampler::Missing;
 use super::system::{self, System};
@@ -29,14 +31,12 @@ pub(super) fn all(
     all.gauge("raftd_server_is_live", "Whether /livez passes.").set(is_live);
     all.gauge("raftd_server_is_ready", "Whether /readyz passes.").set(readiness::first_failure(node).is_none());
     if let Ok(node) = node {
-        leadership(&mut all, node);
-        replication(&mut all, node);
+        let NodeSample { ref status, ref metrics, feature_level, is_disk_full, .. } = *node;
+        RaftSample { status, metrics, feature_level, is_disk_full }.add_to(&mut all);
         requests(&mut all, node);
         store(&mut all, node);
         redis_data(&mut all, node);
         memory(&mut all, &mut limits, node);
-        disk(&mut all, node);
-        peers(&mut all, node);
         limits.extend(&node.metrics.limits);
     }
     limits
@@ -45,50 +45,8 @@ pub(super) fn all(
     limits.push(Limit::of_time("client_silence_seconds", MAX_SILENCE));
     connections(&mut all, registry, tls);
     process(&mut all, &mut limits, system);
-    all.gauge("raftd_limit", "The bound of each limit.")
-        .by("limit", limits.iter().map(|limit| (limit.name, limit.bound)));
-    all.gauge("raftd_limit_used", "The current use of each limit that has one.")
-        .by("limit", limits.iter().filter_map(|limit| Some((limit.name, limit.used?))));
+    add_limits(&mut all, &limits);
     all
-}
-
-fn leadership(all: &mut Families, node @ NodeSample { status, metrics, feature_level, .. }: &NodeSample) {
-    all.gauge("raftd_server_id", "The node ID.").by("server_id", [(status.id.as_u64(), true)]);
-    all.gauge("raftd_server_has_leader", "Whether the node knows a leader.").set(status.leader.is_some());
-    all.gauge("raftd_server_is_leader", "Whether the node is the leader.").set(status.leader == Some(status.id));
-    all.gauge("raftd_server_is_learner", "Whether the node is a learner.").set(node.is_learner());
-    all.gauge("raftd_server_term", "The current term.").set(status.term.0);
-    all.gauge("raftd_server_feature_level", "The feature level of the cluster.").set(u64::from(*feature_level));
-    all.counter("raftd_server_leader_changes_seen_total", "Terms in which the node has known a leader.")
-        .set(metrics.leader_changes);
-    all.counter("raftd_server_elections_started_total", "Elections in which the node was a candidate.")
-        .set(status.counters.elections_started);
-    all.counter("raftd_server_heartbeat_send_failures_total", "Heartbeats sent more than one interval late.")
-        .set(metrics.late_heartbeats);
-}
-
-fn replication(all: &mut Families, node: &NodeSample) {
-    let NodeSample { status, metrics, .. } = node;
-    let counters = &status.counters;
-    all.counter("raftd_server_proposals_committed_total", "The commit index.").set(status.commit_index.0);
-    all.counter("raftd_server_proposals_applied_total", "The applied index.").set(status.applied_index.0);
-    all.gauge("raftd_server_proposals_pending", "Writes in progress.").set(node.used("pending_writes"));
-    all.counter("raftd_server_proposals_failed_total", "Writes rejected before they reached the log.")
-        .set(counters.proposals_refused);
-    all.counter("raftd_server_proposals_shed_total", "Writes refused because of overload.").set(metrics.commands_shed);
-    all.counter("raftd_server_proposals_forwarded_total", "Writes forwarded to the leader.")
-        .set(counters.proposals_forwarded);
-    all.gauge("raftd_server_lag_entries", "Entries known to be committed, and not applied here.")
-        .set(metrics.lag_entries);
-    all.histogram("raftd_server_apply_duration_seconds", "Time to apply one batch of entries.").set(&metrics.apply);
-    all.counter("raftd_server_snapshots_taken_total", "Snapshots of the node's own state.")
-        .set(counters.snapshots_taken);
-    all.counter("raftd_server_snapshots_installed_total", "Snapshots received from a leader.")
-        .set(counters.snapshots_installed);
-    all.gauge("raftd_server_is_quarantined", "Whether the state diverges from the majority.")
-        .set(status.is_quarantined);
-    all.counter("raftd_server_quarantines_total", "Times the state diverged from the majority.")
-        .set(counters.quarantines);
 }
 
 fn requests(all: &mut Families, NodeSample { latencies, backups, archivers, .. }: &NodeSample) {
@@ -137,30 +95,6 @@ fn memory(all: &mut Families, limits: &mut Vec<Limit>, NodeSample { memory, .. }
     limits.extend(
         memory.limit_bytes.map(|limit_bytes| Limit::new("memory_bytes", limit_bytes).with_use(memory.resident_bytes)),
     );
-}
-
-fn disk(all: &mut Families, NodeSample { status, metrics, is_disk_full, .. }: &NodeSample) {
-    all.histogram("raftd_disk_wal_fsync_duration_seconds", "Time to write and sync one batch of the log.")
-        .set(&metrics.fsync);
-    all.gauge("raftd_disk_wait_seconds", "How long the disk has had writes without confirming one.")
-        .set(metrics.disk_wait.as_secs_f64());
-    all.gauge("raftd_disk_is_full", "Whether the node rejects writes because its disk is full.").set(*is_disk_full);
-    all.gauge("raftd_disk_has_missing_entries", "Whether entries lost to corruption are not repaired yet.")
-        .set(status.floor.is_some());
-}
-
-fn peers(all: &mut Families, node: &NodeSample) {
-    let peers = || node.metrics.peers.iter().map(|(id, peer)| (id.as_u64(), peer));
-    all.gauge("raftd_network_active_peers", "Whether the links to a member are up.")
-        .by("Remote", peers().map(|(id, peer)| (id, peer.is_connected)));
-    all.histogram("raftd_network_peer_round_trip_time_seconds", "Time from a leader's heartbeat to its response.")
-        .by("To", peers().map(|(id, peer)| (id, &peer.round_trip)));
-    all.counter("raftd_network_peer_sent_bytes_total", "Bytes sent to a member.")
-        .by("To", peers().map(|(id, peer)| (id, peer.sent_bytes)));
-    all.counter("raftd_network_peer_sent_failures_total", "Messages dropped because a link was down or full.")
-        .by("To", peers().map(|(id, peer)| (id, peer.send_failures)));
-    all.gauge("raftd_network_peer_lag_entries", "On the leader: entries that a member has not acknowledged.")
-        .by("To", peers().filter_map(|(id, peer)| Some((id, peer.lag_entries?))));
 }
 
 fn connections(all: &mut Families, registry: &Registry, tls: &Tls) {

@@ -11,12 +11,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use raft_core::NodeId;
+use raftd_admin::families::Families;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use tracing::{info, warn};
 
 pub(crate) use self::probe::with_time;
-use super::families::Families;
 use super::node::NodeSample;
 use crate::config::Config;
 use crate::net::{PeerDialer, Tls};

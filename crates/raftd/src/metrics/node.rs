@@ -3,8 +3,8 @@
 use kv_service::Archivers;
 use kv_service::latencies::Latencies;
 use kv_store::NodeMemory;
+use raft_node::Status;
 use raft_node::metrics::{Limit, Metrics};
-use raft_node::{MemberRole, Status};
 
 use crate::clients::NodeHandle;
 
@@ -71,8 +71,7 @@ impl NodeSample {
     }
 
     pub(crate) fn is_learner(&self) -> bool {
-        let own = self.status.members.iter().find(|member| member.id == self.status.id);
-        matches!(own.and_then(|own| own.standing.as_ref()), Some(MemberRole::Learner { .. }))
+        raftd_admin::catalog::is_learner(&self.status)
     }
 
     /// The current use of the limit `name`.

@@ -8,7 +8,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::EventLoop;
 use super::timer::WakeupTimer;
-use crate::disk::jobs::DiskCompletion;
+use crate::disk::jobs::{DiskCompletion, MachineDone};
 use crate::error::NodeError;
 use crate::io::net::event::{ClientReport, PeerReport};
 use crate::io::remote::HandleRequest;
@@ -59,7 +59,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             Some(report) = inbox.peers.recv() => self.handle_peer_report(report),
             report = threads.snapshots.recv() => self.report(Completion::Snapshot(of_live_thread(report)??)),
             done = threads.log_reads.recv() => self.report(Completion::LogRead(of_live_thread(done)?)),
-            Some(report) = threads.machine.recv() => self.report(Completion::Machine(report?)),
+            Some(report) = threads.machine.recv() => self.handle_machine_done(report?),
             Some(event) = inbox.links.recv() => self.handle_link_event(event),
             Some(request) = inbox.own.recv() => self.serve_handle_request(request),
             Some(report) = inbox.clients.recv() => self.handle_client_report(self.clock.now(), report),
@@ -107,7 +107,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             self.report(Completion::LogRead(done));
         }
         if let Ok(report) = inbox.threads.machine.try_recv() {
-            self.report(Completion::Machine(report?));
+            self.handle_machine_done(report?);
         }
 
         for _ in 0..MIN_EVENTS_PER_ITERATION {
@@ -137,6 +137,14 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
         Ok(())
     }
 
+    fn handle_machine_done(&mut self, done: MachineDone) {
+        self.report(Completion::Machine(done));
+
+        for function in std::mem::take(&mut self.postponed) {
+            self.serve_handle_request(HandleRequest::Call(function));
+        }
+    }
+
     pub(super) fn serve_handle_request(&mut self, request: HandleRequest<M, S>) {
         match request {
             HandleRequest::Submit { waiter, request, timeout } => {
@@ -148,7 +156,8 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             }
             HandleRequest::Stop => self.begin_stop(),
 
-            HandleRequest::Call(function) => self.server.with_service(function),
+            HandleRequest::Call(function) if self.server.replica().is_lent() => self.postponed.push(function),
+            HandleRequest::Call(function) | HandleRequest::Query(function) => self.server.with_service(function),
             // The caller may have stopped waiting.
             HandleRequest::Metrics(sender) => _ = sender.send(self.metrics()),
             HandleRequest::Wake { after, mut sender } => {

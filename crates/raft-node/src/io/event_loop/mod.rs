@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use raft_core::Instant;
+use raft_core::{Instant, LogIndex};
 use tokio::sync::{broadcast, watch};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -27,6 +27,7 @@ use self::timer::WakeupTimer;
 use super::logging::{Logger, targets};
 use super::monotonic_clock::MonotonicClock;
 use super::net::limits::IoLimits;
+use super::remote::ServiceFunction;
 use super::threads::JobQueues;
 use crate::error::NodeError;
 use crate::machine::StateMachine;
@@ -50,12 +51,16 @@ pub(super) struct EventLoop<M: StateMachine, S: Service<M>> {
     pub(super) links: Links,
     pub(super) clients: BTreeMap<ConnectionId, Client>,
     pub(super) jobs: JobQueues<M>,
+    /// The calls of handles that wait while an app is lent.
+    pub(super) postponed: Vec<ServiceFunction<M, S>>,
 
     pub(super) logger: Logger,
     pub(super) collector: MetricsCollector,
     pub(super) limits: IoLimits,
     /// The leader, for the handles that wait for one.
     pub(super) leader: KnownLeader,
+    pub(super) applied: watch::Sender<LogIndex>,
+    pub(super) awaited_level: watch::Sender<Option<u32>>,
     pub(super) events: broadcast::Sender<NodeEvent>,
 
     /// Cancelled when the node stops accepting connections.
@@ -67,19 +72,18 @@ pub(super) struct EventLoop<M: StateMachine, S: Service<M>> {
 /// Publishes the leader. A node that has ended knows none, however it has ended.
 pub(super) struct KnownLeader(pub(super) watch::Sender<Option<Leadership>>);
 
-impl KnownLeader {
-    fn publish(&self, current: Option<Leadership>) {
-        self.0.send_if_modified(|published| {
-            let has_changed = *published != current;
-            *published = current;
-            has_changed
-        });
-    }
+/// Wakes the receivers only if the value has changed.
+fn publish<T: PartialEq>(sender: &watch::Sender<T>, current: T) {
+    sender.send_if_modified(|published| {
+        let has_changed = *published != current;
+        *published = current;
+        has_changed
+    });
 }
 
 impl Drop for KnownLeader {
     fn drop(&mut self) {
-        self.publish(None);
+        publish(&self.0, None);
     }
 }
 
@@ -132,7 +136,10 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             }
         };
 
-        self.leader.publish(self.server.replica().leadership());
+        publish(&self.leader.0, self.server.replica().leadership());
+        publish(&self.applied, self.server.replica().applied_index());
+        publish(&self.awaited_level, self.server.replica().awaited_level());
+
         self.collector.note_state(began, self.server.replica());
         self.logger.log_due(began);
 

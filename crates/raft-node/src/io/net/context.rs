@@ -10,9 +10,6 @@ use crate::config::Limits;
 use crate::io::logging::Logger;
 use crate::server::handshake_rules::SharedView;
 
-/// The maximum size of a frame from a peer.
-pub(crate) const MAX_PEER_FRAME_BYTES: usize = 8 << 20;
-
 /// The context that all incoming connections share.
 #[derive(Clone)]
 pub(crate) struct AcceptContext {

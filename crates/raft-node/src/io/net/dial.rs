@@ -8,11 +8,11 @@ use raft_net::peer::{LinkAnnouncements, LinkConfig, LinkEvent, LinkOptions, Link
 use raft_net::{Announcement, ConnectError, Dialer, Encryption, HandshakeRefusal, Hello, LinkKind, Welcome};
 use tokio::sync::mpsc;
 
-use super::context::MAX_PEER_FRAME_BYTES;
 use super::event::PeerReport;
 use super::peer_links::PeerLinkRegistry;
 use crate::io::logging::{Logger, Subject};
 use crate::io::os_random::draw_seed;
+use crate::messages::peer::MAX_PEER_FRAME_BYTES;
 use crate::replica::PeerEvent;
 use crate::server::handshake_rules::{HandshakeView, SharedView};
 use crate::server::work::may_keep_links;

@@ -9,10 +9,11 @@ use tokio::sync::OwnedSemaphorePermit;
 use tokio_util::sync::CancellationToken;
 use tracing::debug;
 
-use super::context::{AcceptContext, MAX_PEER_FRAME_BYTES};
+use super::context::AcceptContext;
 use super::network::Gate;
 use super::{client_connection, peer_connection};
 use crate::io::logging::Subject;
+use crate::messages::peer::MAX_PEER_FRAME_BYTES;
 use crate::server::caller::Caller;
 use crate::server::handshake_rules::Serves;
 

@@ -28,6 +28,9 @@ pub struct Network {
     pub further_router_listeners: Vec<std::net::TcpListener>,
     /// Encrypts the connections to peers. Without a router or a proxy, the node accepts peers only through it too.
     pub peer_encryption: Option<Arc<dyn Encryption>>,
+    /// Whether it then also accepts clients only through it.
+    #[doc(hidden)]
+    pub encrypts_clients: bool,
     /// Whether the router admits only peers that have proven who they are.
     pub authenticates_peers: bool,
     /// Whether other machines reach the node through a proxy, even if it listens on loopback.

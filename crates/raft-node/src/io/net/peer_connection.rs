@@ -3,10 +3,11 @@
 use raft_core::PeerIdentity;
 use raft_net::{LinkKind, PeerHello, StreamConnection};
 
-use super::context::{AcceptContext, MAX_PEER_FRAME_BYTES};
+use super::context::AcceptContext;
 use super::event::PeerReport;
 use super::frame_reader::Reader;
 use crate::io::logging::Subject;
+use crate::messages::peer::MAX_PEER_FRAME_BYTES;
 use crate::messages::peer::PeerMessage;
 use crate::replica::PeerEvent;
 use crate::server::handshake_rules;

@@ -20,22 +20,30 @@ pub(crate) fn complete(mut network: Network) -> Result<Network, StartError> {
     if !encryption.accepts_peers() {
         return Err(StartError::CannotAcceptPeers);
     }
-    network.router = Some(Arc::new(PeerRouter(encryption)));
+    network.router = Some(Arc::new(PeerRouter { encryption, encrypts_clients: network.encrypts_clients }));
     network.authenticates_peers = true;
     Ok(network)
 }
 
-/// Admits peers only through the encryption. The clients of a service connect without it.
-struct PeerRouter(Arc<dyn Encryption>);
+/// Admits peers only through the encryption.
+struct PeerRouter {
+    encryption: Arc<dyn Encryption>,
+    /// Otherwise the clients of a service connect without it.
+    encrypts_clients: bool,
+}
 
 impl PeerRouter {
     async fn try_route(&self, Incoming { mut stream, from, .. }: Incoming) -> io::Result<Routed> {
         let is_plaintext = stream.peek(1).await?.first() == MAGIC.first();
         if !is_plaintext {
-            stream = self.0.accept_peer(stream).await?;
+            let accept = if self.encrypts_clients { Encryption::accept_trusted } else { Encryption::accept_peer };
+            stream = accept(&*self.encryption, stream).await?;
         }
+
+        let refuses_client = is_plaintext && self.encrypts_clients;
         let gate: Gate = Box::new(move |role| match role {
             Role::Peer(_) | Role::Inquiry if is_plaintext => Err(HandshakeRefusal::PeerCertificateRequired),
+            Role::Client if refuses_client => Err(HandshakeRefusal::TlsRequired),
             Role::Peer(_) | Role::Inquiry | Role::Client => {
                 Ok(Caller { is_encrypted: !is_plaintext, ..Caller::at(from) })
             }

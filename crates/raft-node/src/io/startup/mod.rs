@@ -126,14 +126,15 @@ pub(crate) fn start<M: StateMachine, S: Service<M>>(
         kept_log_bytes: network.kept_log_bytes,
         max_append_bytes: None,
         slice_effort: None,
+        lends_apps: true,
         stopwatch: Some(std::time::Instant::now),
         unix_origin: Some(clock.unix_origin()),
     };
     let randomness = Randomness { seed: draw_seed(), ids: Box::new(draw) };
-    let RecoveredServer { storage, snapshots, server, .. } =
+    let RecoveredServer { storage, snapshots, mut server, .. } =
         Server::start(settings, directory, service, randomness, clock.now())?;
 
-    let threads = Threads::start(&disk, storage, snapshots, server.replica().machine(), &logger)?;
+    let threads = Threads::start(&disk, storage, snapshots, server.replica.machine_mut(), &logger)?;
     let encryption = network.peer_encryption.map(|encryption| acceptor.offload(encryption));
     connect(&config, server, Io { clock, logger, threads, acceptor, bound, encryption })
 }
@@ -155,12 +156,16 @@ fn connect<M: StateMachine, S: Service<M>>(
 
     let events = broadcast::Sender::new(EVENTS_KEPT);
     let leader = watch::Sender::new(None);
+    let applied = watch::Sender::new(server.replica().applied_index());
+    let awaited_level = watch::Sender::new(server.replica().awaited_level());
     let remote = Remote {
         id: config.id,
         data_dir: config.data_dir.clone().into(),
         requests,
         events: events.downgrade(),
         leader: leader.subscribe(),
+        applied: applied.subscribe(),
+        awaited_level: awaited_level.subscribe(),
         is_waiting_for_disk: Arc::clone(&threads.jobs.is_waiting_for_disk),
         clock,
     };
@@ -196,6 +201,9 @@ fn connect<M: StateMachine, S: Service<M>>(
         collector: MetricsCollector::new(config.heartbeat_interval),
         limits: acceptor.limits(config),
         leader: KnownLeader(leader),
+        applied,
+        awaited_level,
+        postponed: Vec::new(),
         events,
         closing: acceptor.closing.clone(),
         serving: context.serving.clone(),

@@ -6,7 +6,7 @@ use std::sync::mpsc::{SyncSender, sync_channel};
 use std::thread::JoinHandle;
 
 use tokio::sync::oneshot;
-use tracing::info;
+use tracing::{error, info};
 
 use crate::error::{NodeError, StartError};
 use crate::io::event_loop::EventLoop;
@@ -88,6 +88,10 @@ impl<M: StateMachine, S: Service<M>> NodeThread<M, S> {
         let ended = executor.block_on(task).unwrap_or(Err(NodeError::Panicked));
         if ended.is_ok() {
             info!(target: targets::STARTUP, "stopped");
+        }
+        // The program may not be waiting for this result.
+        if let Err(error @ NodeError::Machine(_)) = &ended {
+            error!(target: targets::STARTUP, "stopped: {error}");
         }
 
         // Before the links close: a peer that dials again must find the connection refused.

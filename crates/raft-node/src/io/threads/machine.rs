@@ -1,8 +1,9 @@
 //! The two threads of a durable machine. One applies, syncs and imports. The other writes snapshot files, so that commands are
 //! applied during an export.
+//!
+//! A typed machine has two as well. One works on its app, and the other reads snapshots back.
 
 use std::io;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::thread::JoinHandle;
 
@@ -12,9 +13,11 @@ use tokio::sync::mpsc;
 use crate::disk::jobs::{MachineDone, MachineJob};
 use crate::disk::machine_worker::{MachineWorker, Progress, SnapshotFile};
 use crate::error::NodeError;
+use crate::machine::any_typed::{ReadBack, Task};
 use crate::machine::durable::machine::MachineError;
+use crate::machine::panics::caught;
 
-/// A replica has at most one snapshot in progress, and one batch or import.
+/// A replica has at most one snapshot in progress, and one batch, import or loan.
 const MAX_WAITING_JOBS: usize = 2;
 
 /// A completed job, or the error that ended a thread.
@@ -55,6 +58,37 @@ where
     Ok(MachineThreads { jobs, reports, threads })
 }
 
+/// Starts the threads of a typed machine.
+pub(crate) fn start_typed() -> io::Result<MachineThreads> {
+    let (jobs, waiting) = sync_channel(MAX_WAITING_JOBS);
+    let (report, reports) = mpsc::channel(MAX_WAITING_JOBS);
+    let (read_backs, waiting_read_backs) = sync_channel::<Task<ReadBack>>(1);
+
+    // A send fails only once the loop has ended.
+    let read_back = move |report: &mpsc::Sender<MachineReport>| {
+        for task in waiting_read_backs {
+            let _ = report.blocking_send(Ok(MachineDone::ReadBack(task.run())));
+        }
+        Ok(())
+    };
+    let borrow = move |report: &mpsc::Sender<MachineReport>| {
+        for job in waiting {
+            match job {
+                MachineJob::Loan(task) => _ = report.blocking_send(Ok(MachineDone::Returned(task.run()))),
+                MachineJob::ReadBack(task) => _ = read_backs.send(task),
+                MachineJob::Apply { .. } | MachineJob::Snapshot { .. } | MachineJob::Import(_) => {
+                    unreachable!("these are jobs of a durable machine")
+                }
+            }
+        }
+        Ok(())
+    };
+
+    // It has only a copy of the state, so a node that stops does not wait for it.
+    spawn("raft-read-back", report.clone(), read_back)?;
+    Ok(MachineThreads { jobs, reports, threads: vec![spawn("raft-machine", report, borrow)?] })
+}
+
 /// Starts a thread that reports its error, or a panic of the machine.
 fn spawn(
     name: &str,
@@ -62,10 +96,10 @@ fn spawn(
     body: impl FnOnce(&mpsc::Sender<MachineReport>) -> Result<(), MachineError> + Send + 'static,
 ) -> io::Result<JoinHandle<()>> {
     std::thread::Builder::new().name(name.to_owned()).spawn(move || {
-        let error = match catch_unwind(AssertUnwindSafe(|| body(&report))) {
+        let error = match caught(|| body(&report)) {
             Ok(Ok(())) => return,
             Ok(Err(error)) => error,
-            Err(_) => "it panicked".into(),
+            Err(panic) => format!("it panicked: {panic}").into(),
         };
         // If the loop has ended, nothing depends on the machine any more: the log has all that it has not synced.
         let _ = report.blocking_send(Err(NodeError::Machine(error)));

@@ -44,7 +44,7 @@ pub(super) struct JobQueues<M> {
 pub(super) struct Reports<M> {
     pub(super) disk: mpsc::Receiver<log_writer::Report>,
     pub(super) snapshots: mpsc::Receiver<snapshots::SnapshotReport<M>>,
-    /// Closed from the start unless the machine is durable.
+    /// Closed from the start unless the machine is durable or typed.
     pub(super) machine: mpsc::Receiver<machine::MachineReport>,
     pub(super) log_reads: mpsc::Receiver<LogReadDone>,
 }
@@ -54,19 +54,20 @@ impl<M: StateMachine> Threads<M> {
         disk: &FsDisk,
         storage: Storage<FsDisk>,
         snapshots: SnapshotWorker<FsDisk>,
-        machine: &M,
+        machine: &mut M,
         logger: &Logger,
     ) -> Result<Self, StartError> {
         let identity = storage.identity();
         let log = LogReader::new(disk.clone(), identity);
-        let machine = machine.durable().map(|machine| MachineWorker { machine, disk: disk.clone(), identity });
+        let durable = machine.durable().map(|machine| MachineWorker { machine, disk: disk.clone(), identity });
 
         let denied = |what| move |source| StartError::system(what, source);
         raft_net::start_resolver().map_err(denied("the threads for name lookups"))?;
         let writer = log_writer::start(storage, logger.clone()).map_err(denied("the disk's thread"))?;
         let snapshots = snapshots::start(snapshots).map_err(denied("the snapshots' thread"))?;
         let reader = log_reader::start(log).map_err(denied("the thread that reads the log"))?;
-        let machine = machine::start(machine).map_err(denied("the state machine's threads"))?;
+        let machine = if machine.typed().is_some() { machine::start_typed() } else { machine::start(durable) };
+        let machine = machine.map_err(denied("the state machine's threads"))?;
 
         let jobs = JobQueues {
             disk: writer.jobs,

@@ -12,7 +12,8 @@ pub enum CallError {
     /// The cluster does not remember whether it has applied the request, and does not apply it now.
     #[error("the request has expired, and may have been applied; read the state to find out")]
     Expired,
-    /// The command is too new for some node ([`App::level_of`](super::App::level_of)). Nothing was done.
+    /// The command is too new for some node, by [`App::level_of`](super::App::level_of) or because it sets a field that the node
+    /// does not know. Nothing was done.
     #[error("the command needs feature level {needed}, and the cluster is at {current}; upgrade and start all nodes")]
     BelowLevel {
         /// The command's level.

@@ -3,12 +3,14 @@
 //!
 //! They are in logs and snapshots, so a variant is only ever appended.
 
-use std::io::Write;
+use std::io::{self, Write};
 
 use bytes::Bytes;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
+
+use super::message_pack::Value;
 
 /// The second byte is the version.
 const MAGIC: [u8; 2] = [0xf7, 1];
@@ -18,6 +20,8 @@ const MAX_REPLY_BYTES: usize = 4 << 20;
 const MAX_ENVELOPE_BYTES: usize = 50;
 /// A value up to this size is encoded with one allocation.
 const SMALL_VALUE_BYTES: usize = 256;
+/// How much of a path or a decoder's error a message shows. Both may have the app's data in them.
+const MAX_SHOWN_CHARS: usize = 300;
 
 /// Names a session by the entry that opened it. A cluster from a backup uses indices again, but hardly with the same stamps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -115,12 +119,82 @@ pub(super) fn encode(value: &impl Serialize) -> Result<Vec<u8>, String> {
     encode_onto(Vec::with_capacity(SMALL_VALUE_BYTES), value)
 }
 
+/// An error names the path of its field.
 fn encode_onto<B: Write>(mut bytes: B, value: &impl Serialize) -> Result<B, String> {
-    rmp_serde::encode::write_named(&mut bytes, value).map(|()| bytes).map_err(|error| error.to_string())
+    let Err(error) = rmp_serde::encode::write_named(&mut bytes, value) else { return Ok(bytes) };
+
+    let tracked = serde_path_to_error::serialize(value, &mut rmp_serde::Serializer::new(io::sink()).with_struct_map());
+    Err(tracked.map_or_else(with_path, |()| error.to_string()))
 }
 
+/// Whether `bytes` begin with the encoding of `value`.
+pub(super) fn begins_with(bytes: &[u8], value: &impl Serialize) -> bool {
+    rmp_serde::encode::write_named(&mut Expected(bytes), value).is_ok()
+}
+
+/// Fails at the first write that differs from these bytes.
+struct Expected<'a>(&'a [u8]);
+
+impl Write for Expected<'_> {
+    #[inline]
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.write_all(bytes).map(|()| bytes.len())
+    }
+
+    #[inline]
+    fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.0 = self.0.strip_prefix(bytes).ok_or(io::ErrorKind::InvalidData)?;
+        Ok(())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+/// Bytes after the value are ignored. An error names the path of its field.
 pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
-    rmp_serde::from_slice(bytes).map_err(|error| error.to_string())
+    // Tracking the path is slow, so it is left to a second attempt.
+    let tracked = |_| serde_path_to_error::deserialize(&mut rmp_serde::Deserializer::from_read_ref(bytes));
+
+    rmp_serde::from_slice(bytes).or_else(tracked).map_err(with_path)
+}
+
+fn with_path<E: ToString>(error: serde_path_to_error::Error<E>) -> String {
+    let cause = printable(&error.inner().to_string());
+    let has_path = error.path().iter().next().is_some();
+
+    if has_path { format!("at `{}`: {cause}", printable(&error.path().to_string())) } else { cause }
+}
+
+/// Makes a text fit for one line of a log.
+pub(super) fn printable(text: &str) -> String {
+    let shown = |char: char| if char.is_control() { char.escape_default().to_string() } else { char.to_string() };
+    text.chars().take(MAX_SHOWN_CHARS).map(shown).collect()
+}
+
+pub(crate) fn value_of_reply(reply: &[u8]) -> Option<&[u8]> {
+    if let (Outcome::Applied, encoded) = split(reply)? { Some(encoded) } else { None }
+}
+
+/// The variant of an encoded command that has data. The data may be secret, so an error does not show it.
+pub(super) fn variant_of(mut encoded: &[u8]) -> Option<String> {
+    let mut entries = Value::take(&mut encoded)?.entries();
+    let (name, _) = entries.next().filter(|_| entries.next().is_none())?;
+    name.as_text().map(printable)
+}
+
+/// A typed command as the words of a line; `None` for other bytes.
+#[must_use]
+pub fn typed_command_words(command: &[u8]) -> Option<String> {
+    let (Envelope::Command { level, request }, _) = split(command)? else { return Some("op=open_session".to_owned()) };
+
+    let sender = request.map(|request| format!("session={} sequence={} ", request.session.index, request.sequence));
+    // JSON leaves some control characters as they are.
+    let escape = |char: char| if char.is_control() { format!("\\u{:04x}", u32::from(char)) } else { char.to_string() };
+    let value: String = describe(command)?.chars().map(escape).collect();
+
+    Some(format!("{}op=call level={level} value={value}", sender.unwrap_or_default()))
 }
 
 /// Shows the app's value in a command or a reply, as JSON; `None` for other bytes.

@@ -2,102 +2,101 @@
 //!
 //! | module | has |
 //! |---|---|
-//! | `format` | commands, replies and snapshots as bytes |
+//! | `app` | the trait that a program implements |
+//! | `format`, `message_pack` | commands and replies as bytes, and a walk through those |
+//! | `snapshot` | snapshots, and how they are read back |
 //! | `sessions` | the replicas' table of applied requests |
+//! | `unknown_fields` | what one version of the program would drop from the values of another |
+//! | `state_hash`, `field_sums` | the hash of a serde value, and where two values differ |
 //! | `error` | why a call has no reply |
-//! | `state_hash` | the hash of a serde value |
 
+mod app;
 mod error;
+mod field_sums;
 pub(crate) mod format;
+mod message_pack;
 mod sessions;
-mod state_hash;
+mod snapshot;
+pub(crate) mod state_hash;
+mod unknown_fields;
 
 use std::io;
 
 use bytes::{Bytes, BytesMut};
 use raft_core::{ClusterTime, LogIndex};
+use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
 
+pub use self::app::App;
 pub use self::error::CallError;
 pub use self::format::EncodedReply;
 pub(crate) use self::format::describe;
 use self::format::{Envelope, Outcome, Request};
-use self::sessions::{Admission, Sessions, StoredSession};
+use self::sessions::{Admission, Sessions};
+use self::snapshot::SnapshotHeader;
+pub(crate) use self::unknown_fields::append_defaults;
+use crate::machine::any_typed::{AnyTyped, Product, Purpose, Returned, Task};
 use crate::machine::committed::Committed;
 use crate::machine::feature_levels::FeatureLevels;
 use crate::machine::label::Label;
+use crate::machine::panics::{CURE, caught};
 use crate::machine::{Need, RestoreError, StateMachine};
 
-/// A replicated state in memory, with its commands. It runs as [`Typed`], which adds exactly-once retries, snapshots and the
-/// comparison of replicas.
-///
-/// The state is encoded at once for a snapshot, and the node does nothing else meanwhile. So it should have some tens of
-/// megabytes at most. For more, implement [`DurableMachine`](crate::DurableMachine) or [`StateMachine`].
-///
-/// # Versions
-/// Commands, replies and state are stored as MessagePack, with the names of their fields and variants. A later version of the program
-/// can therefore add variants, and fields with `#[serde(default)]`. It must also support a higher [level](App::feature_levels),
-/// and use what is new only from that level on. The cluster rises to it once all nodes are upgraded.
-///
-/// As in JSON, `Some(None)` and `Some(())` are decoded as `None`.
-pub trait App: Serialize + DeserializeOwned + Send + 'static {
-    /// A change of the state.
-    type Command: Serialize + DeserializeOwned + Send;
-    /// What the caller of a command gets. Encoded, it may have 4 MiB.
-    type Reply: Serialize + DeserializeOwned + Send;
-
-    /// Applies a committed command, on every replica.
-    ///
-    /// The result must depend only on the state and the arguments: not on a clock, on random numbers or on the order in a `HashMap`.
-    /// Reject an invalid command in the reply, since a panic would stop all nodes.
-    fn apply(&mut self, command: Self::Command, entry: Committed) -> Self::Reply;
-
-    /// The feature levels that this version of the program supports.
-    ///
-    /// Default: level 0, for the first version.
-    fn feature_levels(&self) -> FeatureLevels {
-        FeatureLevels::default()
-    }
-
-    /// The feature level that has introduced `command`. No node decodes or applies it while the cluster is below that.
-    ///
-    /// Default: 0.
-    fn level_of(_command: &Self::Command) -> u32 {
-        0
-    }
-}
+const NOT_LENT: &str = "a node applies and reads nothing while the app is lent";
+/// The most dropped fields that are reported. The keys of a map can give one field many paths.
+const MAX_DROPPED_FIELDS: usize = 32;
 
 /// Runs an [`App`]. Start a [`Node`](crate::Node) with it, and send commands with [`Handle::call`](crate::Handle::call).
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub struct Typed<A> {
-    app: A,
+    /// `None` while it is lent.
+    app: Option<A>,
     sessions: Sessions,
     /// How many commands the app has applied.
     revision: u64,
     applied: LogIndex,
     level: u32,
-    /// Not a part of the replicated state.
+
+    // These are not a part of the replicated state.
     need: Option<Need>,
+    dropped_fields: Vec<String>,
+    reported_fields: usize,
 }
 
-/// The header of a snapshot. The app's state follows.
-#[derive(Debug, Serialize, Deserialize)]
-struct SnapshotHeader {
-    revision: u64,
-    applied: u64,
-    sessions: Vec<StoredSession>,
+impl<A: Default> Default for Typed<A> {
+    fn default() -> Self {
+        Self::around(A::default())
+    }
+}
+
+impl<A> Typed<A> {
+    fn around(app: A) -> Self {
+        Self {
+            app: Some(app),
+            sessions: Sessions::default(),
+            revision: 0,
+            applied: LogIndex(0),
+            level: 0,
+            need: None,
+            dropped_fields: Vec::new(),
+            reported_fields: 0,
+        }
+    }
+
+    pub(crate) fn into_app(self) -> A {
+        self.app.expect(NOT_LENT)
+    }
 }
 
 impl<A: App> Typed<A> {
     /// Takes the state before the first command, which must be the same on all nodes.
     pub fn new(app: A) -> Self {
-        Self { app, sessions: Sessions::default(), revision: 0, applied: LogIndex(0), level: 0, need: None }
+        Self::around(app)
     }
 
     /// The state.
     pub const fn app(&self) -> &A {
-        &self.app
+        self.app.as_ref().expect(NOT_LENT)
     }
 
     /// Encodes a command for the [test cluster](crate::testing) or a [`Service`](crate::Service). It is applied as often as it is
@@ -111,7 +110,7 @@ impl<A: App> Typed<A> {
     }
 
     /// # Errors
-    /// If this version of the program cannot decode the command. Skipping it would make this replica diverge.
+    /// If this version of the program cannot decode or apply the command. Skipping it would make this replica diverge.
     fn execute(&mut self, entry: Committed, bytes: &[u8]) -> Result<EncodedReply, String> {
         self.sessions.expire(entry.stamp);
         let outcome = match format::split(bytes) {
@@ -138,16 +137,37 @@ impl<A: App> Typed<A> {
     }
 
     fn run(&mut self, entry: Committed, body: &[u8]) -> Result<EncodedReply, String> {
-        let command = format::decode(body).map_err(|error| {
+        let index = entry.index;
+        let (command, dropped) = decode_whole::<A::Command>(body).map_err(|error| {
             format!(
-                "the command at index {} cannot be decoded: {error}; start a version of the program that knows it, and give new \
-                 commands a level with `App::level_of`",
-                entry.index
+                "the command at index {index} cannot be decoded: {error}; start a version of the program that knows it, and \
+                 give new commands a level with `App::level_of`"
             )
         })?;
+        for path in dropped {
+            if self.dropped_fields.len() < MAX_DROPPED_FIELDS && !self.dropped_fields.contains(&path) {
+                self.dropped_fields.push(path);
+            }
+        }
+
         self.revision += 1;
-        Ok(EncodedReply::applied(&self.app.apply(command, entry)))
+        let app = self.app.as_mut().expect(NOT_LENT);
+        caught(|| EncodedReply::applied(&app.apply(command, entry))).map_err(|panic| {
+            let name = format::variant_of(body).map(|name| format!(" `{name}`")).unwrap_or_default();
+            format!("the command{name} at index {index} has caused a panic: {}. {CURE}", format::printable(&panic))
+        })
     }
+
+    fn snapshot_header(&self) -> SnapshotHeader {
+        SnapshotHeader { revision: self.revision, applied: self.applied.0, sessions: self.sessions.to_stored() }
+    }
+}
+
+/// Decodes what any version of the program has written. Also returns the paths of the fields that are dropped.
+fn decode_whole<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<(T, Vec<String>), String> {
+    let value = format::decode(bytes)?;
+    let dropped = unknown_fields::check(bytes, &value)?;
+    Ok((value, dropped))
 }
 
 /// In the log, a command that cannot be decoded would stop every node.
@@ -186,12 +206,16 @@ impl<A: App> StateMachine for Typed<A> {
         Label { session: request.session.index, sequence: Some(request.sequence), ..Label::default() }
     }
 
+    fn typed(&mut self) -> Option<&mut dyn AnyTyped> {
+        Some(self)
+    }
+
     fn need(&self) -> Option<&Need> {
         self.need.as_ref()
     }
 
     fn feature_levels(&self) -> FeatureLevels {
-        self.app.feature_levels()
+        self.app().feature_levels()
     }
 
     fn raise_feature_level(&mut self, level: u32) {
@@ -207,16 +231,15 @@ impl<A: App> StateMachine for Typed<A> {
         Some(self.applied)
     }
 
+    /// A node asks this only of a machine that wraps this one. Otherwise it hashes a state of any size, on another thread.
     fn state_hash(&self) -> Option<u128> {
         // During an upgrade, the other version may have other fields.
-        let is_cluster_version = self.level == self.app.feature_levels().supported;
-        is_cluster_version.then(|| state_hash::of(&(self.revision, &self.app))).flatten()
+        let is_cluster_version = self.level == self.app().feature_levels().supported;
+        is_cluster_version.then(|| state_hash::if_small(&(self.revision, self.app()))).flatten()
     }
 
     fn begin_snapshot(&mut self) -> Self::Snapshot {
-        let header =
-            SnapshotHeader { revision: self.revision, applied: self.applied.0, sessions: self.sessions.to_stored() };
-        format::snapshot(&header, &self.app)
+        snapshot::encode(&self.snapshot_header(), self.app()).run()
     }
 
     fn snapshot_chunk(&mut self, rest: &mut Self::Snapshot, budget_bytes: usize) -> Option<Bytes> {
@@ -232,9 +255,62 @@ impl<A: App> StateMachine for Typed<A> {
     fn restore(chunks: &mut dyn Iterator<Item = Bytes>) -> Result<Self, RestoreError> {
         let mut bytes = BytesMut::new();
         chunks.for_each(|chunk| bytes.extend_from_slice(&chunk));
-        let (SnapshotHeader { revision, applied, sessions }, state) =
-            format::split(&bytes).ok_or_else(|| RestoreError::unreadable("it is not from a typed machine"))?;
-        let app = format::decode(state).map_err(RestoreError::unreadable)?;
-        Ok(Self { sessions: Sessions::from_stored(sessions), revision, applied: LogIndex(applied), ..Self::new(app) })
+
+        let (header, state) = snapshot::split(&bytes).map_err(RestoreError::unreadable)?;
+        let (app, dropped_fields) = decode_whole(state).map_err(RestoreError::unreadable)?;
+
+        let sessions = Sessions::from_stored(header.sessions);
+        Ok(Self {
+            sessions,
+            revision: header.revision,
+            applied: LogIndex(header.applied),
+            dropped_fields,
+            ..Self::new(app)
+        })
+    }
+}
+
+impl<A: App> AnyTyped for Typed<A> {
+    fn lend(&mut self, purpose: Purpose) -> Task<Returned> {
+        let mut app = Box::new(self.app.take().expect(NOT_LENT));
+        let revision = self.revision;
+
+        match purpose {
+            Purpose::Hash => {
+                Task::new(move || Returned { product: Product::Hash(state_hash::of(&(revision, &app))), app })
+            }
+            Purpose::Encode => {
+                let header = self.snapshot_header();
+                Task::new(move || Returned { product: Product::Encoded(snapshot::encode(&header, &*app)), app })
+            }
+            Purpose::TakeOver(previous) => Task::new(move || {
+                let previous: Box<Self> = previous.downcast().expect("a node has machines of one type");
+                app.restored(&mut previous.into_app());
+                Returned { product: Product::TakenOver, app }
+            }),
+        }
+    }
+
+    fn take_back(&mut self, Returned { app, product }: Returned) -> Product {
+        self.app = Some(*app.downcast().expect("this machine has lent it"));
+        product
+    }
+
+    fn objection_to(&self, command: &[u8]) -> Option<String> {
+        caught(|| decode_whole::<A::Command>(command)).flatten().err()
+    }
+
+    fn take_dropped_fields(&mut self) -> Vec<String> {
+        let reported = std::mem::replace(&mut self.reported_fields, self.dropped_fields.len());
+        self.dropped_fields.iter().skip(reported).cloned().collect()
+    }
+
+    fn fingerprint(&self) -> Option<u128> {
+        state_hash::with_list_order(self.app())
+    }
+
+    fn fingerprint_of_reply(&self, reply: &[u8]) -> Option<u128> {
+        let reply: A::Reply = format::decode(format::value_of_reply(reply)?).ok()?;
+        state_hash::with_list_order(&reply)
     }
 }

@@ -3,21 +3,71 @@
 //! Equal states must have equal hashes, or a sound replica would be quarantined. A `HashMap` or a `HashSet` lists its items in another
 //! order on each replica, and serde does not distinguish a set from a list. So the order within any collection does not count.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::fmt::Display;
 
 use serde::Serialize;
 use serde::ser::{self, Serializer};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-/// The most values that are hashed, which takes some tens of milliseconds. The node does nothing else meanwhile.
+use super::field_sums::{FieldNumber, FieldSums, ROOT};
+
+/// So many values are hashed in some tens of milliseconds.
 const MAX_VALUES: usize = 1_000_000;
 /// So many bytes of a string count as a value.
 const BYTES_PER_VALUE: usize = 64;
 
-/// `None` if the state is too large, or cannot be serialised.
-pub(super) fn of(state: &impl Serialize) -> Option<u128> {
-    state.serialize(Hasher(&Cell::new(MAX_VALUES))).ok().map(u128::from)
+/// `None` if the value cannot be serialised.
+pub(super) fn of(value: &impl Serialize) -> Option<u128> {
+    Walk::new().hash(value, None).map(u128::from)
+}
+
+/// Also `None` if it would take long.
+pub(super) fn if_small(value: &impl Serialize) -> Option<u128> {
+    Walk { values_left: Cell::new(MAX_VALUES), ..Walk::new() }.hash(value, None).map(u128::from)
+}
+
+/// A stricter hash for tests. It goes by the names of types, which may differ from compiler to compiler.
+pub(crate) fn with_list_order(value: &impl Serialize) -> Option<u128> {
+    Walk { does_order_count: true, ..Walk::new() }.hash(value, None).map(u128::from)
+}
+
+pub(crate) fn by_field(value: &impl Serialize) -> FieldSums {
+    let walk = Walk::new();
+    let hash = walk.hash(value, Some(ROOT));
+
+    let mut fields = walk.fields.into_inner();
+    fields.add(ROOT, hash.unwrap_or_default());
+    fields
+}
+
+/// What all parts of a value share while it is hashed.
+struct Walk {
+    values_left: Cell<usize>,
+    does_order_count: bool,
+    fields: RefCell<FieldSums>,
+}
+
+impl Walk {
+    fn new() -> Self {
+        Self { values_left: Cell::new(usize::MAX), does_order_count: false, fields: RefCell::new(FieldSums::new()) }
+    }
+
+    fn hash(&self, value: &impl Serialize, field: Option<FieldNumber>) -> Option<u64> {
+        Hasher { walk: self, field, is_list: false }.value(value).ok()
+    }
+}
+
+/// Whether `T` is one of the standard library's lists, or points to one.
+fn is_list<T: ?Sized>() -> bool {
+    let layers = std::any::type_name::<T>().split('<').map(|layer| layer.trim_start_matches('&'));
+    let is_one_of =
+        |layer: &str, names: &[&str]| layer.starts_with("alloc::") && names.iter().any(|name| layer.ends_with(name));
+
+    let mut contents = layers.skip_while(|layer| is_one_of(layer, &["::Box", "::Arc"]));
+    contents
+        .next()
+        .is_some_and(|layer| layer.starts_with('[') || is_one_of(layer, &["::Vec", "::VecDeque", "::LinkedList"]))
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -34,11 +84,22 @@ type Hashed = Result<u64, NoHash>;
 
 /// Hashes one value, and counts it against the values that are left.
 #[derive(Clone, Copy)]
-struct Hasher<'a>(&'a Cell<usize>);
+struct Hasher<'a> {
+    walk: &'a Walk,
+    /// The field that the value is in, if sums are kept for that.
+    field: Option<FieldNumber>,
+    /// Whether the order of the value's items counts.
+    is_list: bool,
+}
 
 impl<'a> Hasher<'a> {
+    fn value<T: Serialize + ?Sized>(self, value: &T) -> Hashed {
+        value.serialize(Self { is_list: self.walk.does_order_count && is_list::<T>(), ..self })
+    }
+
     fn bytes(self, bytes: &[u8]) -> Hashed {
-        self.0.set(self.0.get().checked_sub(1 + bytes.len() / BYTES_PER_VALUE).ok_or(NoHash)?);
+        let left = &self.walk.values_left;
+        left.set(left.get().checked_sub(1 + bytes.len() / BYTES_PER_VALUE).ok_or(NoHash)?);
         Ok(xxh3_64_with_seed(bytes, 0))
     }
 
@@ -116,7 +177,7 @@ impl<'a> Serializer for Hasher<'a> {
     }
 
     fn serialize_newtype_struct<T: Serialize + ?Sized>(self, _: &'static str, value: &T) -> Hashed {
-        value.serialize(self)
+        self.value(value)
     }
 
     fn serialize_newtype_variant<T: Serialize + ?Sized>(
@@ -126,7 +187,7 @@ impl<'a> Serializer for Hasher<'a> {
         variant: &'static str,
         value: &T,
     ) -> Hashed {
-        Ok(pair(self.bytes(variant.as_bytes())?, value.serialize(self)?))
+        Ok(pair(self.bytes(variant.as_bytes())?, self.value(value)?))
     }
 
     fn serialize_seq(self, _: Option<usize>) -> Result<Parts<'a>, NoHash> {
@@ -179,13 +240,13 @@ impl<'a> Serializer for Hasher<'a> {
 struct Parts<'a> {
     hasher: Hasher<'a>,
     sum: u64,
-    /// The key of the next part: its place in a tuple, the hash of its name or of its key in a map, or 0 in a sequence.
+    /// The key of the next part: its place in a tuple, the hash of its key in a map, or 0 in a sequence.
     key: u64,
 }
 
 impl Parts<'_> {
     fn add(&mut self, value: &(impl Serialize + ?Sized)) -> Result<(), NoHash> {
-        self.sum = self.sum.wrapping_add(pair(self.key, value.serialize(self.hasher)?));
+        self.sum = self.sum.wrapping_add(pair(self.key, self.hasher.value(value)?));
         Ok(())
     }
 
@@ -194,9 +255,21 @@ impl Parts<'_> {
         self.add(value)
     }
 
-    fn add_named(&mut self, name: &str, value: &(impl Serialize + ?Sized)) -> Result<(), NoHash> {
-        self.key = xxh3_64_with_seed(name.as_bytes(), 0);
-        self.add(value)
+    fn add_item(&mut self, value: &(impl Serialize + ?Sized)) -> Result<(), NoHash> {
+        if self.hasher.is_list { self.add_next(value) } else { self.add(value) }
+    }
+
+    fn add_named(&mut self, name: &'static str, value: &(impl Serialize + ?Sized)) -> Result<(), NoHash> {
+        let fields = &self.hasher.walk.fields;
+        let field = self.hasher.field.and_then(|parent| fields.borrow_mut().enter(parent, name));
+
+        let hash = Hasher { field, ..self.hasher }.value(value)?;
+        if let Some(field) = field {
+            fields.borrow_mut().add(field, hash);
+        }
+
+        self.sum = self.sum.wrapping_add(pair(xxh3_64_with_seed(name.as_bytes(), 0), hash));
+        Ok(())
     }
 }
 
@@ -219,7 +292,7 @@ macro_rules! parts {
 }
 
 parts! {
-    SerializeSeq::serialize_element() => add;
+    SerializeSeq::serialize_element() => add_item;
     SerializeTuple::serialize_element() => add_next;
     SerializeTupleStruct::serialize_field() => add_next;
     SerializeTupleVariant::serialize_field() => add_next;
@@ -232,7 +305,7 @@ impl ser::SerializeMap for Parts<'_> {
     type Error = NoHash;
 
     fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Result<(), NoHash> {
-        self.key = key.serialize(self.hasher)?;
+        self.key = self.hasher.value(key)?;
         Ok(())
     }
 
@@ -286,7 +359,7 @@ mod tests {
 
     #[test]
     fn a_large_state_is_not_hashed() {
-        assert!(of(&"x".repeat(MAX_VALUES * BYTES_PER_VALUE / 2)).is_some());
-        assert_eq!(of(&"x".repeat(MAX_VALUES * BYTES_PER_VALUE)), None);
+        assert!(if_small(&"x".repeat(MAX_VALUES * BYTES_PER_VALUE / 2)).is_some());
+        assert_eq!(if_small(&"x".repeat(MAX_VALUES * BYTES_PER_VALUE)), None);
     }
 }

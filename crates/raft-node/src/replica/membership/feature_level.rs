@@ -19,6 +19,7 @@ use raft_net::Announcement;
 
 use super::Membership;
 use crate::machine::feature_levels::FeatureLevels;
+use crate::messages::peer::EXTENSIONS_VERSION;
 use crate::observe::event::NodeEvent;
 use crate::replica::shared::Shared;
 
@@ -257,10 +258,8 @@ impl Membership {
     /// Raises the level after all states were found equal, if this server leads and nothing prevents it. A rejected
     /// raise is retried after the next comparison.
     pub(in crate::replica) fn raise_level(&mut self, shared: &mut Shared) {
-        let Some(configuration) = shared.configuration() else { return };
-        let wanted = |(id, member): (NodeId, &Member)| self.level_wanted_by(shared.id(), id, member.disk).0;
-        let level = configuration.members().map(wanted).min().unwrap_or(0);
-        if level <= configuration.feature_level() {
+        let level = self.common_level(shared);
+        if level <= shared.feature_level() {
             return;
         }
         let now = shared.now;
@@ -270,6 +269,35 @@ impl Membership {
                 self.levels.last_raise = Some(raft.configuration_index());
             }
         });
+    }
+
+    /// The highest level that all members allow.
+    pub(in crate::replica) fn common_level(&self, shared: &Shared) -> u32 {
+        let wanted = |(id, member): (NodeId, &Member)| self.level_wanted_by(shared.id(), id, member.disk).0;
+        shared.configuration().and_then(|configuration| configuration.members().map(wanted).min()).unwrap_or(0)
+    }
+
+    /// The members that run another version of the program, or may.
+    pub(in crate::replica) fn other_versions(&self, shared: &Shared) -> BTreeSet<NodeId> {
+        self.unknown_or(shared, |announced| announced.feature_level != self.levels.own.supported)
+    }
+
+    /// The members that run an earlier version and can vet a command, or may.
+    pub(in crate::replica) fn earlier_versions(&self, shared: &Shared) -> BTreeSet<NodeId> {
+        let own = self.levels.own.supported;
+        self.unknown_or(shared, |announced| {
+            announced.feature_level < own && announced.link_version >= EXTENSIONS_VERSION
+        })
+    }
+
+    fn unknown_or(&self, shared: &Shared, condition: impl Fn(&Announcement) -> bool) -> BTreeSet<NodeId> {
+        let members = shared.configuration().into_iter().flat_map(Configuration::members);
+        let others = members.filter(|(id, _)| *id != shared.id());
+
+        others
+            .filter(|(id, member)| self.levels.announced_by(*id, member.disk).is_none_or(&condition))
+            .map(|(id, _)| id)
+            .collect()
     }
 
     /// The level to which a member allows to raise the cluster, and why no further.

@@ -41,6 +41,10 @@ impl Admission {
         ]
     }
 
+    pub(in crate::replica) const fn has_commands(&self) -> bool {
+        self.commands > 0
+    }
+
     pub(in crate::replica) const fn commands_shed(&self) -> u64 {
         self.shedding.refused
     }

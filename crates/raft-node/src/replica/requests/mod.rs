@@ -32,6 +32,8 @@ pub(super) struct Requests {
     forwards: Forwards,
     pub(super) reads: Reads,
     pub(super) transfers: Transfers,
+    /// Whether commands wait for the first feature level of a new cluster.
+    pub(super) waits_for_level: bool,
 }
 
 impl Requests {
@@ -41,6 +43,7 @@ impl Requests {
             forwards: Forwards::new(protocol.seed, protocol.incarnation),
             reads: Reads::default(),
             transfers: Transfers::default(),
+            waits_for_level: false,
         }
     }
 
@@ -90,7 +93,7 @@ impl Requests {
 
     /// Whether a command was held back that there is capacity for by now.
     pub(super) fn has_batch(&self, shared: &Shared) -> bool {
-        !self.transfers.are_requests_waiting() && self.commands.can_take_batch(shared)
+        !self.transfers.are_requests_waiting() && !self.waits_for_level && self.commands.can_take_batch(shared)
     }
 
     /// Makes batches of what has come in. `refusal` is why this server, as leader, rejects commands, if it does.
@@ -99,7 +102,7 @@ impl Requests {
             self.commands.fail_log(shared);
         }
         let is_waiting = self.transfers.are_requests_waiting();
-        if !is_waiting {
+        if !is_waiting && !self.waits_for_level {
             self.commands.propose(shared, &mut self.forwards, refusal);
         }
         // During a transfer this server still leads and can serve reads.
@@ -132,6 +135,10 @@ impl Requests {
     }
 
     // --- forwarded requests --------------------------------------------------------------------------------------
+
+    pub(super) fn is_forwarded(&self, leader: NodeId, id: u64) -> bool {
+        self.forwards.get(leader, id).is_some()
+    }
 
     /// Handles the leader's response.
     pub(super) fn handle_forward_answered(&mut self, shared: &mut Shared, leader: NodeId, id: u64, answer: Answer) {

@@ -7,6 +7,7 @@ pub(super) mod copy;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use bytes::Bytes;
 use raft_core::{Instant, LogIndex, LogPosition, Raft, Snapshot};
 
 use self::copy::Copies;
@@ -66,7 +67,7 @@ pub(super) struct Snapshots<M: StateMachine> {
 
 /// A snapshot that is being written.
 struct SnapshotInProgress<M: StateMachine> {
-    view: M::Snapshot,
+    source: Source<M>,
     waiting_chunks: usize,
     /// The size of all chunks so far.
     size_bytes: u64,
@@ -79,6 +80,15 @@ struct SnapshotInProgress<M: StateMachine> {
     is_finishing: bool,
     /// When the next chunk may be written.
     next_chunk: Instant,
+}
+
+/// Where the chunks of a snapshot come from.
+enum Source<M: StateMachine> {
+    Machine(M::Snapshot),
+    /// Another thread works on this snapshot.
+    Elsewhere(Snapshot),
+    /// The bytes that are not written yet.
+    Encoded(Bytes),
 }
 
 impl<M: StateMachine> std::fmt::Debug for Snapshots<M> {
@@ -193,20 +203,46 @@ impl<M: StateMachine> Snapshots<M> {
 
     // --- how it is taken -----------------------------------------------------------------------------------------
 
-    /// Begins a snapshot if one is due, and writes the next chunk of one that is being taken.
+    /// Begins a snapshot whose chunks the machine returns one by one, if one is due.
+    pub(super) fn begin_if_due(&mut self, shared: &Shared, machine: &mut M) {
+        if let Some(snapshot) = self.begin_with(shared, |_| Source::Machine(machine.begin_snapshot())) {
+            self.jobs.push(SnapshotJob::Begin(snapshot));
+        }
+    }
+
+    /// Begins a snapshot that waits for [`Snapshots::handle_encoded`], if one is due. Returns whether it has.
+    pub(super) fn await_if_due(&mut self, shared: &Shared) -> bool {
+        self.begin_with(shared, |snapshot| Source::Elsewhere(snapshot.clone())).is_some()
+    }
+
+    /// Writes the encoded state of a typed machine, if a snapshot waits for it.
+    pub(super) fn handle_encoded(&mut self, encoded: Bytes) {
+        if let Some(SnapshotInProgress { source, .. }) = &mut self.in_progress
+            && let Source::Elsewhere(snapshot) = source
+        {
+            self.jobs.push(SnapshotJob::Begin(snapshot.clone()));
+            *source = Source::Encoded(encoded);
+        }
+    }
+
+    /// Writes the next chunk of the snapshot that is being taken.
     ///
     /// # Errors
     /// If the machine cannot read that chunk.
-    pub(super) fn advance(&mut self, shared: &mut Shared, machine: &mut M) -> std::io::Result<()> {
-        if let Some(snapshot) = self.begin_if_due(shared, machine) {
-            self.jobs.push(SnapshotJob::Begin(snapshot));
-        }
+    pub(super) fn advance(&mut self, shared: &Shared, machine: &mut M) -> std::io::Result<()> {
         if self.wakeup().is_none_or(|at| shared.now < at) {
             return Ok(());
         }
         let interval = self.chunk_interval();
         let Some(in_progress) = &mut self.in_progress else { return Ok(()) };
-        if let Some(chunk) = machine.try_snapshot_chunk(&mut in_progress.view, CHUNK_BYTES)? {
+
+        let chunk = match &mut in_progress.source {
+            Source::Machine(view) => machine.try_snapshot_chunk(view, CHUNK_BYTES)?,
+            Source::Encoded(rest) => (!rest.is_empty()).then(|| rest.split_to(rest.len().min(CHUNK_BYTES))),
+            Source::Elsewhere(_) => return Ok(()),
+        };
+
+        if let Some(chunk) = chunk {
             in_progress.waiting_chunks += 1;
             in_progress.size_bytes += chunk.len() as u64;
             // Scheduled from when this chunk was due, so that a late timer does not slow the snapshot down, unless it
@@ -222,8 +258,8 @@ impl<M: StateMachine> Snapshots<M> {
     }
 
     /// Begins a snapshot that a durable machine writes itself, if one is due. Also returns whether it must have data.
-    pub(super) fn delegate(&mut self, shared: &Shared, machine: &mut M) -> Option<(Snapshot, bool)> {
-        let snapshot = self.begin_if_due(shared, machine)?;
+    pub(super) fn delegate(&mut self, shared: &Shared) -> Option<(Snapshot, bool)> {
+        let snapshot = self.begin_with(shared, |snapshot| Source::Elsewhere(snapshot.clone()))?;
         // An export may be in use, so no checkpoint may take its name.
         let latest = shared.raft().and_then(Raft::snapshot);
         let replaces_export = latest.is_some_and(|latest| latest.last == snapshot.last && self.has_data(latest.last));
@@ -240,7 +276,7 @@ impl<M: StateMachine> Snapshots<M> {
         self.in_progress.is_some()
     }
 
-    fn begin_if_due(&mut self, shared: &Shared, machine: &mut M) -> Option<Snapshot> {
+    fn begin_with(&mut self, shared: &Shared, source: impl FnOnce(&Snapshot) -> Source<M>) -> Option<Snapshot> {
         let negligible_bytes = self.growth(shared, 1) / 256;
         if self.applied_bytes > self.quiet_since.1.saturating_add(negligible_bytes) {
             self.quiet_since = (shared.now, self.applied_bytes);
@@ -250,12 +286,11 @@ impl<M: StateMachine> Snapshots<M> {
         }
         let describe = |raft: &Raft| raft.describe_snapshot_with(shared.applied, shared.applied_stamp);
         let snapshot = shared.raft().and_then(describe)?;
-        let (view, last) = (machine.begin_snapshot(), snapshot.last.index);
         self.in_progress = Some(SnapshotInProgress {
-            view,
+            source: source(&snapshot),
             waiting_chunks: 1,
             size_bytes: 0,
-            last,
+            last: snapshot.last.index,
             has_data: true,
             is_complete: false,
             is_finishing: false,
@@ -282,7 +317,7 @@ impl<M: StateMachine> Snapshots<M> {
 
     /// When the next chunk is due, if it waits only for time.
     pub(super) fn wakeup(&self) -> Option<Instant> {
-        let in_progress = self.in_progress.as_ref()?;
+        let in_progress = self.in_progress.as_ref().filter(|begun| !matches!(begun.source, Source::Elsewhere(_)))?;
         let overlap_bytes = LEAST_OVERLAP_BYTES.max(self.last_size_bytes / OVERLAP_SHARE);
         let is_behind = u128::from(in_progress.size_bytes) * u128::from(overlap_bytes)
             < u128::from(self.applied_bytes) * u128::from(self.last_size_bytes);
@@ -318,6 +353,14 @@ impl<M: StateMachine> Snapshots<M> {
     pub(super) fn handle_not_taken(&mut self, shared: &Shared) {
         (self.in_progress, self.retry_at) = (None, shared.now.after(RETRY_AFTER));
         self.require(shared.applied);
+    }
+
+    pub(super) fn rest_until(&mut self, time: Instant) {
+        self.retry_at = self.retry_at.max(time);
+    }
+
+    pub(super) const fn retry_now(&mut self, now: Instant) {
+        self.retry_at = now;
     }
 
     /// Abandons the snapshot in progress, as its state is wrong or about to be replaced.

@@ -12,7 +12,7 @@ use raft_net::{FrameCodec, LinkKind};
 use tokio_util::codec::{Decoder, Encoder};
 
 use super::{Program, Rig};
-use crate::io::net::context::MAX_PEER_FRAME_BYTES;
+use crate::messages::peer::MAX_PEER_FRAME_BYTES;
 use crate::messages::peer::PeerMessage;
 use crate::replica::PeerEvent;
 

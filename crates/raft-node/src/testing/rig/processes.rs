@@ -96,6 +96,7 @@ impl<P: Program> Rig<P> {
             kept_log_bytes: 0,
             max_append_bytes: None,
             slice_effort: None,
+            lends_apps: false,
             stopwatch: None,
             unix_origin: None,
         }

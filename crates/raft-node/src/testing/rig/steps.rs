@@ -6,6 +6,7 @@ use raft_core::{Instant, NodeId};
 use raft_storage::LogReader;
 
 use super::{Link, Program, Rig};
+use crate::disk::jobs::{MachineDone, MachineJob};
 use crate::disk::machine_worker::{MachineWorker, Progress};
 use crate::error::NodeError;
 use crate::machine::StateMachine;
@@ -34,7 +35,7 @@ pub enum Step {
     SnapshotReport(NodeId),
     /// Evicted entries are read back.
     LogRead(NodeId),
-    /// A durable machine applies, syncs or imports.
+    /// A durable machine applies, syncs or imports; or the app of a typed one is encoded or hashed.
     MachineJob(NodeId),
     /// Its checkpoint or export is written.
     MachineFile(NodeId),
@@ -129,8 +130,15 @@ impl<P: Program> Rig<P> {
     fn run_machine_job(&mut self, id: NodeId) -> Result<(), NodeError> {
         let worker = self.machine_worker(id);
         let running = self.running_mut(id);
-        let Some((worker, job)) = worker.zip(running.machine_jobs.pop_front()) else { return Ok(()) };
-        match worker.work(job).map_err(NodeError::Machine)? {
+
+        let progress = match (running.machine_jobs.pop_front(), worker) {
+            (Some(MachineJob::Loan(task)), _) => Progress::Done(MachineDone::Returned(task.run())),
+            (Some(MachineJob::ReadBack(task)), _) => Progress::Done(MachineDone::ReadBack(task.run())),
+            (Some(job), Some(worker)) => worker.work(job).map_err(NodeError::Machine)?,
+            (None, _) | (_, None) => return Ok(()),
+        };
+
+        match progress {
             Progress::Done(done) => running.machine_done.push_back(done),
             Progress::Synced(file) => running.snapshot_file = Some(file),
         }

@@ -12,14 +12,14 @@ use raft_node::metrics::Histogram;
 
 /// A text format of metrics.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Format {
+pub enum Format {
     OpenMetrics,
     /// The older one, which every tool reads.
     Prometheus,
 }
 
 impl Format {
-    pub(crate) const fn content_type(self) -> &'static str {
+    pub const fn content_type(self) -> &'static str {
         match self {
             Self::OpenMetrics => "application/openmetrics-text; version=1.0.0; charset=utf-8",
             Self::Prometheus => prometheus_text::CONTENT_TYPE,
@@ -28,10 +28,10 @@ impl Format {
 }
 
 #[derive(Debug, Default)]
-pub(crate) struct Families(Vec<Family>);
+pub struct Families(Vec<Family>);
 
 #[derive(Debug)]
-pub(crate) struct Family {
+pub struct Family {
     name: &'static str,
     help: &'static str,
     kind: MetricType,
@@ -39,28 +39,28 @@ pub(crate) struct Family {
 }
 
 #[derive(Debug)]
-pub(crate) enum Value {
+pub enum Value {
     Integer(u64),
     Real(f64),
     Histogram(Box<Histogram>),
 }
 
 impl Families {
-    pub(crate) fn gauge(&mut self, name: &'static str, help: &'static str) -> &mut Family {
+    pub fn gauge(&mut self, name: &'static str, help: &'static str) -> &mut Family {
         self.0.push_mut(Family { name, help, kind: MetricType::Gauge, series: Vec::new() })
     }
 
-    pub(crate) fn counter(&mut self, name: &'static str, help: &'static str) -> &mut Family {
+    pub fn counter(&mut self, name: &'static str, help: &'static str) -> &mut Family {
         // The encoder appends it again. Callers write the whole name, so that a search finds it.
         let name = name.trim_end_matches("_total");
         self.0.push_mut(Family { name, help, kind: MetricType::Counter, series: Vec::new() })
     }
 
-    pub(crate) fn histogram(&mut self, name: &'static str, help: &'static str) -> &mut Family {
+    pub fn histogram(&mut self, name: &'static str, help: &'static str) -> &mut Family {
         self.0.push_mut(Family { name, help, kind: MetricType::Histogram, series: Vec::new() })
     }
 
-    pub(crate) fn encode(self, format: Format) -> String {
+    pub fn encode(self, format: Format) -> String {
         let (mut registry, mut encoded) = (Registry::default(), String::new());
         registry.register_collector(Box::new(self));
         let written = match format {
@@ -74,26 +74,22 @@ impl Families {
 
 impl Family {
     /// Adds the only series.
-    pub(crate) fn set(&mut self, value: impl Into<Value>) {
+    pub fn set(&mut self, value: impl Into<Value>) {
         self.add(&[], value);
     }
 
     /// Adds a series. No label comes from a client, so their number is bounded.
-    pub(crate) fn add(&mut self, labels: &[(&'static str, &str)], value: impl Into<Value>) {
+    pub fn add(&mut self, labels: &[(&'static str, &str)], value: impl Into<Value>) {
         self.series.push((labels.iter().map(|&(name, value)| (name, value.to_owned())).collect(), value.into()));
     }
 
     /// Adds one series for each value of `label`.
-    pub(crate) fn by(
-        &mut self,
-        label: &'static str,
-        series: impl IntoIterator<Item = (impl ToString, impl Into<Value>)>,
-    ) {
+    pub fn by(&mut self, label: &'static str, series: impl IntoIterator<Item = (impl ToString, impl Into<Value>)>) {
         self.series.extend(series.into_iter().map(|(name, value)| (vec![(label, name.to_string())], value.into())));
     }
 
     /// Adds the histograms of requests. Most failures never occur, and each would have 25 series, so unused ones are left out.
-    pub(crate) fn of_durations(&mut self, latencies: &Latencies) {
+    pub fn of_durations(&mut self, latencies: &Latencies) {
         for (operation, outcome, histogram) in latencies.iter() {
             if outcome == Outcome::Ok || histogram.count() > 0 {
                 self.add(&[("operation", operation.name()), ("outcome", outcome.name())], histogram);
@@ -102,7 +98,7 @@ impl Family {
     }
 
     /// Adds the counts of requests. All exist from the start, so that `rate` sees the first failure.
-    pub(crate) fn of_outcomes(&mut self, latencies: &Latencies) {
+    pub fn of_outcomes(&mut self, latencies: &Latencies) {
         for wanted in Outcome::ALL {
             let histograms = latencies.iter().filter(|(_, outcome, _)| *outcome == wanted);
             let count: u64 = histograms.map(|(.., histogram)| histogram.count()).sum();

@@ -1,0 +1,80 @@
+//! What a node needs of a [`Typed`](crate::Typed) machine, whatever its app is.
+//!
+//! To encode or hash an app takes a time that grows with it. So the machine *lends* it to another thread (ADR 0072).
+
+use std::any::Any;
+use std::sync::{Mutex, PoisonError};
+
+use bytes::Bytes;
+
+pub trait AnyTyped {
+    /// Moves the app into a task. Until it is back, nothing may be applied or read.
+    fn lend(&mut self, purpose: Purpose) -> Task<Returned>;
+
+    fn take_back(&mut self, returned: Returned) -> Product;
+
+    /// Why this version of the program could not apply `command`, if it could not.
+    fn objection_to(&self, command: &[u8]) -> Option<String>;
+
+    /// Takes the paths of the unknown fields that it has dropped from its snapshot or from commands.
+    fn take_dropped_fields(&mut self) -> Vec<String>;
+
+    /// For tests: a hash of the state in which the order of lists counts.
+    fn fingerprint(&self) -> Option<u128>;
+
+    /// The same for an encoded reply.
+    fn fingerprint_of_reply(&self, reply: &[u8]) -> Option<u128>;
+
+    /// Does [`Purpose::TakeOver`] on this thread.
+    fn take_over(&mut self, previous: Box<dyn Any + Send>) {
+        let returned = self.lend(Purpose::TakeOver(previous)).run();
+        self.take_back(returned);
+    }
+}
+
+/// What an app is lent for.
+#[derive(Debug)]
+pub enum Purpose {
+    Hash,
+    Encode,
+    /// It was restored, and takes over from the app in this machine.
+    TakeOver(Box<dyn Any + Send>),
+}
+
+#[derive(Debug)]
+pub struct Returned {
+    pub(super) app: Box<dyn Any + Send>,
+    pub(super) product: Product,
+}
+
+/// The result of a loan.
+#[derive(Debug)]
+pub enum Product {
+    Hash(Option<u128>),
+    /// The bytes of a snapshot can only be had by reading them back.
+    Encoded(Task<ReadBack>),
+    TakenOver,
+}
+
+/// A snapshot that restores the state that it was taken from, or why there is none.
+pub(crate) type ReadBack = Result<Bytes, String>;
+
+/// Work for any thread. The mutex is never locked: it keeps a replica `Sync`.
+pub struct Task<T>(Mutex<Box<dyn FnOnce() -> T + Send>>);
+
+impl<T> Task<T> {
+    pub(super) fn new(work: impl FnOnce() -> T + Send + 'static) -> Self {
+        Self(Mutex::new(Box::new(work)))
+    }
+
+    pub(crate) fn run(self) -> T {
+        let work = self.0.into_inner().unwrap_or_else(PoisonError::into_inner);
+        work()
+    }
+}
+
+impl<T> std::fmt::Debug for Task<T> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Task").finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,76 @@
+//! A reply that is too large for one frame goes to a follower in parts. The follower asks for each, so entries pass
+//! between them.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use bytes::Bytes;
+use raft_core::{Instant, NodeId};
+
+use super::shared::Shared;
+use crate::messages::extension::Extension;
+use crate::messages::peer::MAX_PEER_FRAME_BYTES;
+
+/// The largest reply that fits into a frame beside its header.
+pub(super) const MAX_WHOLE_REPLY_BYTES: usize = MAX_PEER_FRAME_BYTES - 64;
+const PART_BYTES: usize = 2 << 20;
+/// A reply is dropped if it has not advanced for so long.
+const KEPT_FOR: Duration = Duration::from_secs(30);
+
+/// The other server, and the follower's number for the command.
+type Key = (NodeId, u64);
+
+/// Each reply has the time at which it last advanced.
+#[derive(Debug, Default)]
+pub(super) struct LargeReplies {
+    sending: BTreeMap<Key, (Bytes, Instant)>,
+    receiving: BTreeMap<Key, (Vec<u8>, Instant)>,
+}
+
+impl LargeReplies {
+    pub(super) fn begin(&mut self, shared: &mut Shared, key: Key, reply: Bytes) {
+        self.sending.insert(key, (reply, shared.now));
+        self.send_part(shared, key, 0);
+    }
+
+    pub(super) fn send_part(&mut self, shared: &mut Shared, key @ (to, id): Key, offset: usize) {
+        let Some((reply, _)) = self.sending.remove(&key).filter(|(reply, _)| offset < reply.len()) else { return };
+
+        let end = reply.len().min(offset + PART_BYTES);
+        let is_last = end == reply.len();
+        shared.send(to, Extension::ReplyPart { id, offset, data: reply.slice(offset..end), is_last }.to_message());
+
+        if !is_last {
+            self.sending.insert(key, (reply, shared.now));
+        }
+    }
+
+    /// Returns the reply once it is complete.
+    pub(super) fn handle_part(
+        &mut self,
+        shared: &mut Shared,
+        key @ (from, id): Key,
+        offset: usize,
+        data: &[u8],
+        is_last: bool,
+    ) -> Option<Bytes> {
+        let (mut reply, _) = self.receiving.remove(&key).unwrap_or_default();
+        if offset != reply.len() {
+            return None;
+        }
+
+        reply.extend_from_slice(data);
+        if is_last {
+            return Some(reply.into());
+        }
+
+        shared.send(from, Extension::NextPart { id, offset: reply.len() }.to_message());
+        self.receiving.insert(key, (reply, shared.now));
+        None
+    }
+
+    pub(super) fn drop_stalled(&mut self, now: Instant) {
+        self.sending.retain(|_, (_, advanced_at)| now.since(*advanced_at) < KEPT_FOR);
+        self.receiving.retain(|_, (_, advanced_at)| now.since(*advanced_at) < KEPT_FOR);
+    }
+}

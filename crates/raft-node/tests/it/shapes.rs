@@ -1,0 +1,244 @@
+//! Each shape of a serde type, and each usual change of one, is intact after a snapshot, a restart and an upgrade, or is
+//! refused before any harm.
+
+use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
+use std::fmt::Debug;
+use std::net::{IpAddr, SocketAddr};
+use std::time::Duration;
+
+use bytes::Bytes;
+use raft_node::{App, Committed, FeatureLevels, LogIndex, StateMachine, Typed};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use crate::apps::AppCluster;
+use crate::cluster::n;
+
+trait Shape: Clone + Debug + PartialEq + Serialize + DeserializeOwned + Send + 'static {}
+impl<T: Clone + Debug + PartialEq + Serialize + DeserializeOwned + Send + 'static> Shape for T {}
+
+/// A command adds its own records, or else the sample.
+#[derive(Serialize, Deserialize)]
+struct Table<T, const LEVEL: u32> {
+    records: Vec<T>,
+    #[serde(skip, default = "Option::default")]
+    sample: Option<T>,
+}
+
+impl<T: Shape, const LEVEL: u32> App for Table<T, LEVEL> {
+    type Command = Vec<T>;
+    type Reply = ();
+
+    fn apply(&mut self, records: Vec<T>, _: Committed) {
+        self.records.extend(self.sample.clone().filter(|_| records.is_empty()));
+        self.records.extend(records);
+    }
+
+    fn restored(&mut self, previous: &mut Self) {
+        self.sample = previous.sample.take();
+    }
+
+    fn feature_levels(&self) -> FeatureLevels {
+        FeatureLevels::up_to(LEVEL)
+    }
+}
+
+fn table<T: Shape, const LEVEL: u32>(sample: Option<T>) -> impl Fn() -> Table<T, LEVEL> {
+    move || Table { records: Vec::new(), sample: sample.clone() }
+}
+
+/// Declares types with all that a [`Shape`] needs.
+macro_rules! shapes {
+    ($($item:item)*) => { $(#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)] $item)* };
+}
+
+shapes! {
+    struct Plain<T> { value: T }
+    struct Newtype(u8);
+    struct Unit;
+    enum External<T> { Unit, Pair(u8, u8), Fields { value: T } }
+    #[serde(tag = "type")] enum Tagged<T> { Record(T) }
+    #[serde(tag = "type", content = "data")] enum Adjacent<T> { Record(T) }
+    #[serde(untagged)] enum Untagged<T, U> { First(T), Second(U) }
+    struct Flat<T> { #[serde(flatten)] inner: T }
+    struct Omitted { #[serde(skip_serializing_if = "Vec::is_empty")] members: Vec<u8> }
+    struct Defaulted { #[serde(default, skip_serializing_if = "Vec::is_empty")] members: Vec<u8> }
+    struct WrongDefault { #[serde(default = "seven", skip_serializing_if = "Option::is_none")] limit: Option<u8> }
+    struct WriteOnly { #[serde(skip_deserializing)] total: u8 }
+}
+
+const fn seven() -> Option<u8> {
+    Some(7)
+}
+
+const fn plain<T>(value: T) -> Plain<T> {
+    Plain { value }
+}
+
+const IP: IpAddr = IpAddr::V4(std::net::Ipv4Addr::LOCALHOST);
+
+/// Returns the node's complaint. With or without one, the records must be intact.
+fn complaint<T: Shape>(sample: T) -> Option<String> {
+    let mut cluster = AppCluster::new(1, table::<T, 0>(Some(sample.clone())));
+    cluster.apply(n(1), &Vec::new());
+    cluster.rig.run_for(Duration::from_secs(2));
+    let complaint = cluster.logged(n(1)).lines().find(|line| line.starts_with("snapshot failed")).map(str::to_owned);
+
+    assert_eq!(cluster.take_snapshot(n(1)), complaint.is_none(), "{sample:?}");
+    cluster.apply(n(1), &Vec::new());
+
+    let mut restarted = cluster.restart_as(table::<T, 0>(Some(sample.clone()))).unwrap();
+    let upgraded = restarted.restart_as(table::<T, 1>(Some(sample.clone()))).unwrap();
+    assert_eq!(upgraded.app(n(1)).records, [sample.clone(), sample]);
+    assert!(!upgraded.logged(n(1)).contains("dropping"));
+    complaint
+}
+
+#[test]
+fn these_shapes_survive() {
+    let variants = (0..50).flat_map(|value| [External::Unit, External::Pair(value, 1), External::Fields { value }]);
+    let complaints = [
+        complaint((u128::MAX, i128::MIN, -0.1_f32, f64::INFINITY, 'é', Newtype(1), Unit)),
+        complaint((IP, SocketAddr::new(IP, 80), Duration::MAX, Bytes::from_static(&[0xff; 300]))),
+        complaint((0..50).map(|key| (key.to_string(), plain(key))).collect::<HashMap<_, _>>()),
+        complaint(variants.collect::<HashSet<_>>()),
+        complaint(BTreeMap::from([((1, "a".to_owned()), VecDeque::from([Ok(2), Err(1)]))])),
+        complaint(json!({"a": null, "b": [1, -1, 0.5, "c"]})),
+        complaint(Tagged::Record(plain(Some(5)))),
+        complaint(Adjacent::Record(IP)),
+        complaint([Untagged::First(1), Untagged::Second("a".to_owned())]),
+        complaint(Flat { inner: BTreeMap::from([("a".to_owned(), 1)]) }),
+        complaint(Defaulted { members: Vec::new() }),
+    ];
+    assert_eq!(complaints, [const { None }; 11]);
+}
+
+#[test]
+fn these_shapes_are_reported_before_any_snapshot_is_due() {
+    for (complaint, words) in [
+        (complaint(Tagged::Record(plain(IP))), "at `records[0]`: invalid type: map, expected IP address"),
+        (complaint(plain(Flat { inner: plain(IP) })), "at `records[0].value`"),
+        (complaint(Untagged::<u8, _>::Second(IP)), "at `records[0]`"),
+        (complaint(Tagged::Record(plain(u128::MAX))), "at `records[0]`"),
+        (complaint(plain(Tagged::Record(5))), "at `records[0].value`: cannot serialize tagged newtype"),
+        (complaint(Omitted { members: Vec::new() }), "at `records[0]`: missing field `members`"),
+        (complaint(WrongDefault { limit: None }), "the field `records.limit` comes back changed"),
+        (complaint(WriteOnly { total: 1 }), "`records.total`"),
+        (complaint(plain(Some(None::<u8>))), "`records.value`"),
+        (complaint(plain(plain(Some(json!(null))))), "`records.value.value`"),
+        (complaint(plain(Untagged::<u8, u64>::Second(1))), "`records.value`"),
+        (complaint(Untagged::<Defaulted, _>::Second(plain(1))), "`records.value`"),
+    ] {
+        assert!(complaint.as_ref().is_some_and(|complaint| complaint.contains(words)), "{words}: {complaint:?}");
+    }
+}
+
+shapes! {
+    struct User { id: u16, mail: Option<u8> }
+    struct Extended { #[serde(default)] visits: u8, mail: Option<u8>, id: u64 }
+    struct Aliased { id: u16, #[serde(alias = "mail")] email: Option<u8> }
+    struct Retired { id: u16, #[serde(default, skip_serializing)] mail: Option<u8>, email: Option<u8> }
+    struct Renamed { id: u16, email: Option<u8> }
+    struct Moved { id: u16, contact: Option<Plain<u8>> }
+    struct Removed { id: u16 }
+    struct Required { id: u16, mail: Option<u8>, age: u8 }
+    enum Reordered { New, Pair(u8, u8), Unit }
+}
+
+const USER: User = User { id: 300, mail: Some(1) };
+
+/// Upgrades a node that has a record in its log, and one that has it in a snapshot. Returns what both make of it, and
+/// whether they report a dropped field. A refusal must name `words`, and leave the data to the old version.
+fn upgraded<Old: Shape, New: Shape>(record: Old, words: &str) -> Option<(New, bool)> {
+    let [from_log, from_snapshot] = [false, true].map(|takes_snapshot| {
+        let mut old = AppCluster::new(1, table::<Old, 0>(None));
+        old.apply(n(1), &vec![record.clone()]);
+        assert!(!takes_snapshot || old.take_snapshot(n(1)));
+
+        match old.restart_as(table::<New, 1>(None)) {
+            Ok(new) => Some((new.app(n(1)).records[0].clone(), new.logged(n(1)).contains("mail`, which this version"))),
+            Err(refusal) => {
+                assert!(!words.is_empty() && refusal.contains(words), "{words}: {refusal}");
+                let rolled_back = old.restart_as(table::<Old, 0>(None)).unwrap();
+                assert_eq!(rolled_back.app(n(1)).records, std::slice::from_ref(&record));
+                None
+            }
+        }
+    });
+
+    assert_eq!(from_log, from_snapshot);
+    from_log
+}
+
+#[test]
+fn these_changes_keep_the_data() {
+    fn keeps<Old: Shape, New: Shape>(old: Old, new: New) {
+        assert_eq!(upgraded(old, ""), Some((new, false)));
+    }
+
+    keeps(USER, Extended { visits: 0, mail: Some(1), id: 300 });
+    keeps(USER, Aliased { id: 300, email: Some(1) });
+    keeps(Tagged::Record(USER), Tagged::Record(Aliased { id: 300, email: Some(1) }));
+    keeps(USER, Retired { id: 300, mail: Some(1), email: None });
+    keeps(User { mail: None, ..USER }, Removed { id: 300 });
+    keeps(External::<u8>::Unit, Reordered::Unit);
+    keeps(plain(1), plain(Some(Newtype(1))));
+    keeps(HashMap::from([(1, 2), (3, 4)]), BTreeMap::from([(1, 2), (3, 4)]));
+}
+
+#[test]
+fn these_changes_are_refused() {
+    const RENAMED: &str = "mail`, and has `email` in its place";
+
+    assert_eq!(upgraded::<_, Renamed>(USER, RENAMED), None);
+    assert_eq!(upgraded::<_, Tagged<Renamed>>(Tagged::Record(USER), RENAMED), None);
+    assert_eq!(upgraded::<_, Flat<Renamed>>(Flat { inner: USER }, RENAMED), None);
+    assert_eq!(upgraded::<_, Untagged<u8, Renamed>>(Untagged::<u8, _>::Second(USER), RENAMED), None);
+    assert_eq!(upgraded::<_, HashMap<u8, Renamed>>(HashMap::from([(1, USER), (2, USER)]), RENAMED), None);
+    assert_eq!(upgraded::<_, Moved>(USER, "has `contact` in its place"), None);
+    assert_eq!(upgraded::<_, Required>(USER, "missing field `age`"), None);
+    assert_eq!(upgraded::<_, Plain<u8>>(plain(300), "[0].value`: invalid value"), None);
+    assert_eq!(upgraded::<_, Reordered>(External::Fields { value: 1 }, "unknown variant `Fields`"), None);
+}
+
+/// It may be meant, and a rollback looks the same.
+#[test]
+fn a_removed_field_is_reported() {
+    assert_eq!(upgraded(USER, ""), Some((Removed { id: 300 }, true)));
+    assert_eq!(upgraded(Tagged::Record(USER), ""), Some((Tagged::Record(Removed { id: 300 }), true)));
+}
+
+/// The recipe of the reference.
+fn stored_ip<'de, D: serde::Deserializer<'de>>(from: D) -> Result<IpAddr, D::Error> {
+    #[derive(Deserialize)]
+    enum Stored {
+        V4([u8; 4]),
+        V6([u8; 16]),
+    }
+
+    Ok(match Stored::deserialize(from)? {
+        Stored::V4(octets) => octets.into(),
+        Stored::V6(octets) => octets.into(),
+    })
+}
+
+#[test]
+fn a_corrected_type_reads_the_unreadable_snapshots_of_release_0_1_4() {
+    shapes! { struct Rescued { #[serde(deserialize_with = "stored_ip")] value: IpAddr } }
+
+    fn rescues<Old: Shape, New: Shape>(old: Old, new: New) {
+        let state = rmp_serde::to_vec_named(&Table::<_, 0> { records: vec![old], sample: None }).unwrap();
+        let snapshot = || std::iter::once([&b"\xf7\x01\x01\x04\x00"[..], &state].concat().into());
+        assert!(Typed::<Table<Old, 0>>::check(&mut snapshot()).unwrap_err().reason.contains("at `records[0]`"));
+
+        let mut rescued = Typed::<Table<New, 0>>::restore(&mut snapshot()).unwrap();
+        assert_eq!((&rescued.app().records, rescued.applied_index()), (&vec![new], Some(LogIndex(4))));
+        assert!(rescued.begin_snapshot().is_ok());
+    }
+
+    rescues(Omitted { members: Vec::new() }, Defaulted { members: Vec::new() });
+    for ip in [IP, "::1".parse().unwrap()] {
+        rescues(Tagged::Record(plain(ip)), Tagged::Record(Rescued { value: ip }));
+    }
+}

@@ -1,0 +1,45 @@
+#![doc = include_str!("../README.md")]
+
+#[doc(hidden)]
+pub mod catalog;
+#[doc(hidden)]
+pub mod families;
+mod service;
+
+use raft_node::{Handle, Network, Node, NodeConfig, Service, StartError, StateMachine};
+
+use self::catalog::RaftSample;
+use self::families::{Families, Format};
+pub use self::service::Admin;
+
+/// Starts a node that also serves `raftctl`. If `network` is encrypted, clients must authenticate as peers do.
+///
+/// # Errors
+/// Like [`Node::start`].
+pub fn start<M: StateMachine>(
+    mut network: Network,
+    config: NodeConfig,
+    machine: M,
+) -> Result<Node<M, Admin>, StartError> {
+    network.encrypts_clients = true;
+    Node::start_behind(network, config, machine, Admin::new())
+}
+
+/// Returns the metrics of any node in Prometheus' text format, under raftd's names; `None` if the node has stopped.
+pub async fn metrics<M: StateMachine, S: Service<M>>(node: &Handle<M, S>) -> Option<String> {
+    let metrics = node.metrics().await?;
+    let of_replica = node.query(|replica| {
+        (replica.status(), replica.feature_level(), replica.is_disk_full(), replica.snapshot_flaw().is_some())
+    });
+    let (status, feature_level, is_disk_full, has_flaw) = of_replica.await?;
+
+    let mut all = Families::default();
+    let is_ready = metrics.trouble.is_none() && !is_disk_full && !status.is_removed;
+    all.gauge("raftd_server_is_live", "Whether the event loop runs.").set(true);
+    all.gauge("raftd_server_is_ready", "Whether the node can serve.").set(is_ready);
+    all.gauge("raftd_app_snapshots_fail", "Whether the state does not survive encoding and decoding.").set(has_flaw);
+
+    RaftSample { status: &status, metrics: &metrics, feature_level, is_disk_full }.add_to(&mut all);
+    catalog::add_limits(&mut all, &metrics.limits);
+    Some(all.encode(Format::Prometheus))
+}
