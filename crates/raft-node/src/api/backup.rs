@@ -11,7 +11,7 @@ use raft_storage::{
 };
 use tokio::sync::oneshot;
 
-use crate::api::handle::{Handle, deadline_after};
+use crate::api::handle::{Handle, deadline_after, remaining};
 use crate::config::NodeConfig;
 use crate::disk::snapshot_worker::check_machine;
 use crate::io::remote::HandleRequest;
@@ -78,28 +78,37 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
     /// The timeout does not cover the copying.
     pub async fn backup(&self, path: impl Into<PathBuf>, timeout: Duration) -> Result<LogIndex, BackupError> {
         let path = path.into();
-        let last = self.fresh_snapshot(timeout).await?;
-        let snapshot = raft_storage::snapshot_path(&self.node.data_dir, last);
+        let deadline = deadline_after(timeout);
+
+        let (last, snapshot) = loop {
+            let last = self.fresh_snapshot(deadline).await?;
+            let snapshot = raft_storage::snapshot_path(&self.node.data_dir, last);
+
+            match File::open(&snapshot) {
+                // A later one has just replaced it.
+                Err(_) if self.status().await.is_some_and(|status| status.snapshot != Some(last)) => {}
+                opened => break (last, opened.map_err(failed_at(&snapshot))?),
+            }
+        };
+
         let (sender, copied) = oneshot::channel();
         let target = path.clone();
         // The caller may have stopped waiting.
-        let copy = move || drop(sender.send(copy_snapshot::<M>(&snapshot, &target)));
+        let copy = move || drop(sender.send(copy_snapshot::<M>(snapshot, &target)));
         std::thread::Builder::new().name("raft-backup".to_owned()).spawn(copy).map_err(failed_at(&path))?;
         copied.await.map_err(io::Error::other).map_err(failed_at(&path))??;
         Ok(last.index)
     }
 
-    /// Waits for a snapshot with all acknowledged commands. Its file stays for half a minute.
-    async fn fresh_snapshot(&self, timeout: Duration) -> Result<LogPosition, BackupError> {
-        let deadline = deadline_after(timeout);
-        self.read(timeout, |_| ()).await?;
+    /// Waits for a snapshot with all acknowledged commands.
+    async fn fresh_snapshot(&self, deadline: Instant) -> Result<LogPosition, BackupError> {
+        self.read(remaining(deadline), |_| ()).await?;
         let covers = self.status().await.ok_or(Failure::Stopping)?.applied_index;
 
         while Instant::now() < deadline {
             match self.keep_snapshot(covers).await {
                 Ok(Some(last)) => return Ok(last),
-                // Earlier backups keep their snapshots for a while.
-                Ok(None) | Err(Failure::Overloaded) => self.sleep(POLL_INTERVAL).await,
+                Ok(None) => self.sleep(POLL_INTERVAL).await,
                 Err(failure) => return Err(self.explain(failure).await),
             }
         }
@@ -118,9 +127,8 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
     }
 }
 
-fn copy_snapshot<M: StateMachine>(snapshot: &Path, target: &Path) -> Result<(), BackupError> {
+fn copy_snapshot<M: StateMachine>(mut source: File, target: &Path) -> Result<(), BackupError> {
     let folder = target.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    let mut source = File::open(snapshot).map_err(failed_at(snapshot))?;
     let mut copy = tempfile::Builder::new().suffix(".part").tempfile_in(folder).map_err(failed_at(target))?;
     io::copy(&mut source, copy.as_file_mut()).map_err(failed_at(target))?;
     copy.as_file().sync_all().map_err(failed_at(target))?;

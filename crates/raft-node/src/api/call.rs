@@ -2,12 +2,13 @@
 
 use std::fmt;
 use std::str::FromStr;
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use raft_core::Term;
 use serde::{Deserialize, Serialize};
+use tracing::warn;
 
 use crate::api::handle::{Handle, deadline_after, remaining};
 use crate::api::open_session::OpenSession;
@@ -65,11 +66,6 @@ struct Call {
 }
 
 impl Call {
-    fn new<A: App>(command: A::Command, term: Option<Term>, timeout: Duration) -> Result<Self, CallError> {
-        let encoded = encode_checked::<A>(&command)?;
-        Ok(Self { encoded, level: A::level_of(&command), term, deadline: deadline_after(timeout), is_in_doubt: false })
-    }
-
     /// A refusal of the last attempt says nothing about an earlier one.
     fn fail(&self, error: CallError) -> CallError {
         if self.is_in_doubt && !error.maybe_applied() { Failure::LeaderChanged.into() } else { error }
@@ -84,7 +80,7 @@ impl<A: App, S: Service<Typed<A>>> Handle<Typed<A>, S> {
     /// If there is no reply. The command was then applied at most once, and [`CallError::maybe_applied`] may rule that out. To be
     /// able to try again later, use [`Handle::call_as`].
     pub async fn call(&self, command: A::Command, timeout: Duration) -> Result<A::Reply, CallError> {
-        self.call_in_session(Call::new::<A>(command, None, timeout)?).await
+        self.call_in_session(self.prepare(command, None, timeout)?).await
     }
 
     /// Like [`Handle::call`], but only while this node leads in `term`. For a job of [`Handle::while_leader`].
@@ -92,7 +88,7 @@ impl<A: App, S: Service<Typed<A>>> Handle<Typed<A>, S> {
     /// # Errors
     /// [`Failure::NotLeader`] if this node does not lead in `term`; otherwise like [`Handle::call`].
     pub async fn call_in(&self, term: Term, command: A::Command, timeout: Duration) -> Result<A::Reply, CallError> {
-        self.call_in_session(Call::new::<A>(command, Some(term), timeout)?).await
+        self.call_in_session(self.prepare(command, Some(term), timeout)?).await
     }
 
     /// Returns a new ID for [`Handle::call_as`]. That takes a write.
@@ -112,10 +108,25 @@ impl<A: App, S: Service<Typed<A>>> Handle<Typed<A>, S> {
     pub async fn call_as(&self, id: RequestId, command: A::Command, timeout: Duration) -> Result<A::Reply, CallError> {
         // The ID is a session with a single request. No node's own session uses this sequence.
         let request = Request { session: id.0, sequence: 0, lowest_open: 0 };
-        let mut call = Call::new::<A>(command, None, timeout)?;
+        let mut call = self.prepare(command, None, timeout)?;
 
         self.vet(&mut call).await?;
         self.send(&mut call, request).await
+    }
+
+    fn prepare(&self, command: A::Command, term: Option<Term>, timeout: Duration) -> Result<Call, CallError> {
+        let (encoded, changed) = encode_checked::<A>(&command)?;
+
+        // It is not refused: all nodes decode it alike, and a program may rely on that.
+        if let Some(field) = changed
+            && self.changed_fields.lock().unwrap_or_else(PoisonError::into_inner).insert(field.clone())
+        {
+            warn!(
+                "{field} of a command is changed by encoding and decoding, so `apply` gets another value; correct its type"
+            );
+        }
+
+        Ok(Call { encoded, level: A::level_of(&command), term, deadline: deadline_after(timeout), is_in_doubt: false })
     }
 
     /// During an upgrade, makes a command wait for the new level if the earlier version would not understand all of it.

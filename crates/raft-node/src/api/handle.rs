@@ -3,9 +3,10 @@
 //! A node without a leader fails requests at once. The handle retries them when there is a new leader, until their
 //! deadline. The node's own timer ends the wait, so the caller needs no particular runtime.
 
+use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
@@ -36,11 +37,17 @@ pub struct Handle<M: StateMachine, S: Service<M> = NoClients> {
     pub(super) node: Remote<M, S>,
     /// For typed commands.
     pub(super) session: Arc<SessionSlot>,
+    /// The fields of typed commands that were logged for not surviving their encoding.
+    pub(super) changed_fields: Arc<Mutex<BTreeSet<String>>>,
 }
 
 impl<M: StateMachine, S: Service<M>> Clone for Handle<M, S> {
     fn clone(&self) -> Self {
-        Self { node: self.node.clone(), session: Arc::clone(&self.session) }
+        Self {
+            node: self.node.clone(),
+            session: Arc::clone(&self.session),
+            changed_fields: Arc::clone(&self.changed_fields),
+        }
     }
 }
 

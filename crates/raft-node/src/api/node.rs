@@ -85,7 +85,7 @@ impl<M: StateMachine, S: Service<M>> Node<M, S> {
     }
 
     fn new(Started { remote, address, entry, ended, dropped }: Started<M, S>) -> Self {
-        let handle = Handle { node: remote, session: Arc::default() };
+        let handle = Handle { node: remote, session: Arc::default(), changed_fields: Arc::default() };
         Self { handle, address, entry, ended, outcome: None, _stop_on_drop: dropped.drop_guard() }
     }
 

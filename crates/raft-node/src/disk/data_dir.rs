@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use raft_core::{Entry, HardState, LogIndex, Snapshot};
+use raft_core::{Entry, HardState, LogIndex, Payload, Snapshot};
 use raft_storage::{Corruption, Disk, LoadLimits, Options, RandomSource, Recovered, SnapshotError, Snapshots, Storage};
 
 use crate::config::NodeConfig;
@@ -11,6 +11,7 @@ use crate::disk::resume::resume;
 use crate::disk::snapshot_worker::SnapshotWorker;
 use crate::error::{RestoreFailure, StartError};
 use crate::machine::feature_levels::FeatureLevels;
+use crate::machine::typed::format::are_calls;
 use crate::machine::{StateMachine, replace_by_restored};
 
 /// Committed entries are evicted before they are applied if they have so many times the size of the tail.
@@ -84,6 +85,8 @@ impl<D: Disk + Clone, M: StateMachine> DataDir<D, M> {
             if suspected.is_none() && snapshots.reinstate::<M>()? {
                 continue;
             }
+
+            check_kind(&machine, &recovered.entries)?;
 
             let latest = recovered.snapshot.as_ref();
             let state = read_state(&machine, disk, &storage, &mut snapshots, latest);
@@ -171,6 +174,20 @@ fn read_state<D: Disk + Clone, M: StateMachine>(
 
     check_empty(machine)?;
     Ok(State::Initial)
+}
+
+/// A durable machine would reject the commands of an app one by one, and then compact them.
+fn check_kind<M: StateMachine>(machine: &M, entries: &[Entry]) -> Result<(), StartError> {
+    let commands = entries.iter().filter_map(|entry| match &entry.payload {
+        Payload::Command(command) => Some(command),
+        Payload::Noop | Payload::Configuration(_) => None,
+    });
+
+    if machine.durable().is_some() && are_calls(commands) {
+        let reason = "the data directory is that of an `App`; move its state with `backup::restore_as_durable`";
+        return Err(StartError::Machine(reason.into()));
+    }
+    Ok(())
 }
 
 /// Without a snapshot, the machine gets all commands from the first.

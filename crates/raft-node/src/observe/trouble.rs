@@ -17,7 +17,7 @@ pub enum Trouble {
     Restoring,
     /// Its disk has lost entries, which only another member can supply.
     LogIncomplete,
-    /// During an upgrade, the nodes of its version have different states, and no majority agrees with it.
+    /// The nodes with its version of an [`App`](crate::App) have different states, and no majority agrees on one.
     StatesDiffer,
     /// It knows no leader.
     NoLeader,
@@ -48,10 +48,10 @@ impl fmt::Display for Trouble {
                  `recover` if all are running",
             ),
             Self::StatesDiffer => f.write_str(
-                "the upgraded nodes have different states, so reads are refused and the feature level stays; roll back, and \
-                 let new fields change only once `Committed::level` has risen",
+                "the nodes have different states, so reads are refused and the feature level stays; after an upgrade, roll back and \
+                 run `testing::check_upgrade`, or else check that `apply` is deterministic",
             ),
-            Self::NoLeader => f.write_str("no leader is known; check that a majority of the voters is reachable"),
+            Self::NoLeader => f.write_str("no leader is known; check that a majority of the voters is reachable, or all if the cluster is new"),
             Self::NotApplying(lag) => write!(
                 f,
                 "committed entries have waited {} s for the state machine; check its processor, disk and locks",

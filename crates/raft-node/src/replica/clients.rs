@@ -138,7 +138,12 @@ impl<M: StateMachine, W> Replica<M, W> {
     /// Keeps the file of a snapshot at `covers` or later for a while. `None` if one has to be taken first.
     pub(crate) fn keep_snapshot(&mut self, covers: LogIndex) -> Result<Option<LogPosition>, Failure> {
         self.check_copy(covers)?;
-        self.snapshots.keep_for_copy(&self.shared, covers)
+
+        match self.snapshots.keep_for_copy(&self.shared, covers) {
+            // The latest one stays until the next is complete, and its reader only has to open it.
+            Err(Failure::Overloaded) => Ok(self.raft().and_then(|raft| raft.snapshot()).map(|latest| latest.last)),
+            kept => kept,
+        }
     }
 
     fn admit(

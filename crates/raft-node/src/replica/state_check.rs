@@ -14,7 +14,7 @@
 //! If states differ and no majority agrees on one, it is unknown which is right. That raises an alarm.
 //!
 //! The hash of a typed machine depends on the version of its program, so only members of one version compare theirs. If they differ
-//! during an upgrade, the cause is most likely the new version. They then serve no reads, since a rollback is still possible.
+//! without a majority, the cause is most likely that program. Their state is then *disputed*, and they serve no reads.
 //!
 //! [`Input::StateLost`]: raft_core::Input::StateLost
 
@@ -61,6 +61,7 @@ pub(super) struct Versions {
     pub(super) others: BTreeSet<NodeId>,
     /// Whether the cluster is below the level of this server's version.
     pub(super) is_upgrade: bool,
+    pub(super) is_typed: bool,
 }
 
 /// The result of a hash.
@@ -101,7 +102,7 @@ impl StateCheck {
         self.compare_at = self.compare_at.max(time);
     }
 
-    /// Whether this server's state differs from another during an upgrade, and no majority has confirmed it.
+    /// Whether this server's state differs from another of its version, and no majority has confirmed it.
     pub(super) const fn is_disputed(&self) -> bool {
         self.is_disputed
     }
@@ -217,10 +218,13 @@ impl Round {
 
     /// `None` if too few hashes have arrived to know.
     fn is_disputed(&self, configuration: &Configuration) -> Option<bool> {
-        if !self.versions.is_upgrade || self.agreed(configuration).is_some() {
+        if !self.versions.is_typed || self.agreed(configuration).is_some() {
             return Some(false);
         }
-        (self.differs() || self.is_complete(configuration)).then(|| self.differs())
+
+        // Outside an upgrade, a member that is away may yet make a majority.
+        let is_decided = self.is_complete(configuration) || (self.versions.is_upgrade && self.differs());
+        is_decided.then(|| self.differs())
     }
 
     fn differs(&self) -> bool {

@@ -186,6 +186,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     pub(super) fn begin_comparison(&mut self, index: LogIndex) {
         let mut versions = Versions::default();
         if self.machine.typed().is_some() {
+            versions.is_typed = true;
             versions.others = self.membership.other_versions(&self.shared);
             versions.is_upgrade = self.feature_level() < self.supported_feature_levels().supported;
         }

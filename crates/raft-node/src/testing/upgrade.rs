@@ -75,6 +75,8 @@ impl<Old: App, New: App> Rehearsal<'_, Old, New> {
         old_command: &mut impl FnMut(u64) -> Old::Command,
         new_command: &mut impl FnMut(u64) -> New::Command,
     ) -> Result<(), String> {
+        self.swap_versions()?;
+
         for _ in 0..ROUNDS {
             for _ in 0..=self.random.next_u64() % MAX_COMMANDS_PER_ROUND {
                 let of_old = Typed::<Old>::encode(&old_command(self.random.next_u64()));
@@ -129,8 +131,9 @@ impl<Old: App, New: App> Rehearsal<'_, Old, New> {
     }
 
     fn swap_versions(&mut self) -> Result<(), String> {
-        let of_old = self.old.snapshot()?;
         let of_new = self.new.snapshot()?;
+        // No node has such a snapshot, and the upgrade may be meant to cure that.
+        let Ok(of_old) = self.old.snapshot() else { return self.new.restart("its own snapshot", of_new) };
 
         self.new.restart("a snapshot of the old version", of_old)?;
         if let Some(path) = self.new.restarted.take_dropped_fields().first() {
@@ -217,7 +220,7 @@ impl<'a, A: App> Version<'a, A> {
 
         Err(format!(
             "two nodes of {} differ in {field} if one has applied the whole log, and the other has started from {origin}. \
-             Both versions must treat it alike until `Committed::level` has risen",
+             Both versions must treat it alike until `Committed::level` has risen, and its serde default must be its initial value",
             self.name
         ))
     }
@@ -225,7 +228,11 @@ impl<'a, A: App> Version<'a, A> {
 
 /// Encodes a command as a node does while the cluster is below the level of its program.
 fn encode_for_upgrade<A: App>(command: &A::Command) -> Result<Bytes, String> {
-    let encoded = encode_checked::<A>(command).map_err(|error| error.to_string())?;
+    let (encoded, changed) = encode_checked::<A>(command).map_err(|error| error.to_string())?;
+    if let Some(field) = changed {
+        return Err(format!("{field} of a command is changed by encoding and decoding"));
+    }
+
     let envelope = Envelope::Command { level: A::level_of(command), request: None };
 
     Ok(format::command(&envelope, &append_defaults::<A::Command>(&encoded)))

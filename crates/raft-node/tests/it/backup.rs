@@ -193,3 +193,22 @@ async fn an_app_moves_to_a_durable_machine() {
     first.handle().change_membership(add, TIMEOUT).await.unwrap();
     assert_eq!(kilobytes(&second.handle()).await, 4);
 }
+
+#[tokio::test]
+async fn the_log_of_an_app_is_kept_from_a_durable_machine_and_can_be_backed_up_again_and_again() {
+    let folder = TempDir::new().unwrap();
+    let config = NodeConfig::alone(folder.path().join("data"));
+    let node = Node::start(config.clone(), numbers()).unwrap();
+    node.handle().call(1, TIMEOUT).await.unwrap();
+    node.shutdown().await.unwrap();
+
+    let error = Node::start(config.clone(), open(folder.path().join("machine"))).unwrap_err();
+    assert!(error.to_string().contains("restore_as_durable"), "{error}");
+
+    // Two snapshots are kept for 30 s each, which the third backup must not wait for.
+    let node = Node::start(config, numbers()).unwrap();
+    for count in 2..6 {
+        assert_eq!(node.handle().call(1, TIMEOUT).await, Ok(count));
+        node.handle().backup(folder.path().join("backup"), std::time::Duration::from_secs(20)).await.unwrap();
+    }
+}

@@ -209,6 +209,17 @@ fn a_removed_field_is_reported() {
     assert_eq!(upgraded(Tagged::Record(USER), ""), Some((Tagged::Record(Removed { id: 300 }), true)));
 }
 
+#[test]
+fn a_command_that_its_own_version_misreads_is_found() {
+    let patch = |_| vec![plain(Some(None::<u8>))];
+    let rehearsed = raft_node::testing::check_upgrade(0..1, table::<_, 0>(None), table::<_, 1>(None), patch, patch);
+    assert!(rehearsed.unwrap_err().to_string().contains("the field `value` of a command is changed"));
+
+    // It would stop every node.
+    let ambiguous = vec![Untagged::<Renamed, _>::Second(USER)];
+    assert!(Typed::<Table<_, 0>>::encode(&ambiguous).is_err_and(|error| !error.maybe_applied()));
+}
+
 /// The recipe of the reference.
 fn stored_ip<'de, D: serde::Deserializer<'de>>(from: D) -> Result<IpAddr, D::Error> {
     #[derive(Deserialize)]

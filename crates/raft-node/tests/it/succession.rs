@@ -30,7 +30,7 @@ fn with_each_follower(test: impl Fn(Cluster, [NodeId; 3])) {
 }
 
 #[test]
-fn a_leader_whose_machine_hangs_gives_way_to_one_that_works() {
+fn a_leader_whose_machine_hangs_is_replaced_by_one_that_works() {
     with_each_follower(|mut cluster, [leader, sound, hanging]| {
         cluster.set_command_time(&[leader, hanging], FOREVER);
         cluster.offer(leader, 100, 6);

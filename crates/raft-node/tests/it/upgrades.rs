@@ -168,6 +168,28 @@ fn the_level_rises_only_if_the_upgraded_states_agree() {
 }
 
 #[test]
+fn states_without_a_majority_are_not_read_until_nodes_are_rebuilt() {
+    // The first three starts differ, as after an upgrade without a new level.
+    let starts = std::cell::Cell::new(3_u64);
+    let mut cluster = AppCluster::new(3, move || Old { charged: starts.replace(starts.get().saturating_sub(1)) });
+    let leader = cluster.rig.agreed_leader().unwrap();
+    cluster.rig.run_for(Duration::from_secs(3));
+    assert_eq!(cluster.ask(leader, Request::Read), Answer::Failed(Failure::NoLeader));
+
+    for id in cluster.rig.ids().into_iter().filter(|id| *id != leader) {
+        cluster.rig.crash(id);
+        cluster.rig.wipe(id);
+        cluster.rig.start(id);
+        cluster.rig.run_for(Duration::from_secs(30));
+    }
+
+    for id in cluster.rig.ids() {
+        assert_eq!(cluster.ask(id, Request::Read), Answer::ReadReady);
+        assert_eq!(cluster.app(id).charged, cluster.app(leader).charged);
+    }
+}
+
+#[test]
 fn the_first_command_of_a_new_cluster_has_the_level_of_its_founders() {
     for nodes in [1, 3] {
         let mut cluster = AppCluster::stopped(nodes, New::<NONE>::default);

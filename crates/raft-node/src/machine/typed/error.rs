@@ -14,7 +14,9 @@ pub enum CallError {
     Expired,
     /// The command is too new for some node, by [`App::level_of`](super::App::level_of) or because it sets a field that the node
     /// does not know. Nothing was done.
-    #[error("the command needs feature level {needed}, and the cluster is at {current}; upgrade and start all nodes")]
+    #[error(
+        "the command needs feature level {needed}, and the cluster is at {current}; upgrade and start all nodes, without `held_at`"
+    )]
     BelowLevel {
         /// The command's level.
         needed: u32,

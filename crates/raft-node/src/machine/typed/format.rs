@@ -173,6 +173,20 @@ pub(super) fn printable(text: &str) -> String {
     text.chars().take(MAX_SHOWN_CHARS).map(shown).collect()
 }
 
+/// Whether these commands come from [`Handle::call`](crate::Handle::call), which only a typed machine has.
+pub(crate) fn are_calls<'a>(commands: impl Iterator<Item = &'a Bytes>) -> bool {
+    let mut has_request = false;
+
+    for command in commands {
+        match split(command) {
+            Some((Envelope::OpenSession, [])) => {}
+            Some((Envelope::Command { request: Some(_), .. }, _)) => has_request = true,
+            Some(_) | None => return false,
+        }
+    }
+    has_request
+}
+
 pub(crate) fn value_of_reply(reply: &[u8]) -> Option<&[u8]> {
     if let (Outcome::Applied, encoded) = split(reply)? { Some(encoded) } else { None }
 }
