@@ -197,6 +197,30 @@ fn a_transfer_for_priority_waits_until_a_lost_disk_is_replaced() {
     cluster.wait_for_other_leader(leader);
 }
 
+/// The replacement of the first must not end the wait for the second.
+#[test]
+fn leader_stays_until_two_lost_disks_are_replaced() {
+    let mut cluster = Cluster::formed(5, 11);
+    let leader = cluster.leader();
+    let followers: Vec<_> = cluster.ids().into_iter().filter(|id| *id != leader).collect();
+    for wiped in &followers[..2] {
+        cluster.crash(*wiped);
+        cluster.wipe(*wiped);
+        cluster.start(*wiped);
+        cluster.run_for(Duration::from_millis(1_900));
+    }
+
+    let preferred = cluster.running(followers[2]);
+    let mut announced = preferred.server.handshakes().lock().announcement();
+    announced.leader_priority = Some(2);
+    let from = preferred.identity;
+    cluster.handle(leader, PeerEvent::Announced { from, announced });
+
+    let second = cluster.disk_id(followers[1]);
+    assert!(cluster.run_until(|cluster| cluster.configuration(leader).has(followers[1], second)));
+    assert_eq!(cluster.current_leader(), Some(leader));
+}
+
 #[test]
 fn disk_does_not_replace_a_member_that_is_alive() {
     let mut cluster = Cluster::formed(3, 7);

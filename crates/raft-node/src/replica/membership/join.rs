@@ -11,7 +11,7 @@
 
 use std::time::Duration;
 
-use raft_core::{Configuration, DiskId, Member, MemberChange, NodeId, PeerIdentity, Raft};
+use raft_core::{ChangeRefusal, Configuration, DiskId, Member, MemberChange, NodeId, PeerIdentity, Raft};
 
 use super::Membership;
 use super::inquiry::Found;
@@ -240,7 +240,11 @@ impl Membership {
     fn replace(&mut self, shared: &mut Shared, id: NodeId, old: DiskId, member: Member) -> Option<String> {
         let silence = shared.raft().and_then(|raft| raft.silence_of(id, shared.now)).unwrap_or_default();
         let seems_lost = (shared.config.protocol.election_timeout_max..REPLACE_AFTER).contains(&silence);
-        self.replacing_until = if seems_lost { shared.now.after(NEXT_REQUEST_WITHIN) } else { shared.now };
+        // It is never cut short, since a second disk may be waiting too.
+        if seems_lost {
+            self.replacing_until = shared.now.after(NEXT_REQUEST_WITHIN);
+        }
+
         if silence < REPLACE_AFTER {
             let id = id.as_u64();
             return Some(format!(
@@ -251,6 +255,9 @@ impl Membership {
         }
 
         let refused = self.change(shared, vec![MemberChange::Replace { id, member }]).err();
+        if let Some(ChangeRefusal::UnderWay { .. }) = refused {
+            self.replacing_until = shared.now.after(NEXT_REQUEST_WITHIN);
+        }
         refused.map(|refusal| refusal.to_string())
     }
 }
