@@ -13,7 +13,7 @@ use tracing::warn;
 use crate::api::handle::{Handle, deadline_after, remaining};
 use crate::api::open_session::OpenSession;
 use crate::machine::typed::format::{self, Envelope, Outcome, Request, SessionId};
-use crate::machine::typed::{App, CallError, Typed, append_defaults, encode_checked};
+use crate::machine::typed::{App, CallError, Typed, append_defaults, changed_field, encode_checked};
 use crate::messages::answer::Failure;
 use crate::replica;
 use crate::server::service::Service;
@@ -115,10 +115,11 @@ impl<A: App, S: Service<Typed<A>>> Handle<Typed<A>, S> {
     }
 
     fn prepare(&self, command: A::Command, term: Option<Term>, timeout: Duration) -> Result<Call, CallError> {
-        let (encoded, changed) = encode_checked::<A>(&command)?;
+        let encoded = encode_checked::<A>(&command)?;
 
-        // It is not refused: all nodes decode it alike, and a program may rely on that.
-        if let Some(field) = changed
+        // It is not refused: all nodes decode it alike, and a program may rely on that. A release build saves the time.
+        if cfg!(debug_assertions)
+            && let Some(field) = changed_field::<A>(&command, &encoded)
             && self.changed_fields.lock().unwrap_or_else(PoisonError::into_inner).insert(field.clone())
         {
             warn!(

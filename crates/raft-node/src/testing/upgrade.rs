@@ -17,7 +17,7 @@ use super::violation::{Violation, ViolationKind};
 use crate::machine::any_typed::AnyTyped;
 use crate::machine::panics::caught;
 use crate::machine::typed::format::{self, Envelope};
-use crate::machine::typed::{App, Typed, append_defaults, encode_checked, state_hash};
+use crate::machine::typed::{App, Typed, append_defaults, changed_field, encode_checked, state_hash};
 use crate::machine::{Need, StateMachine};
 
 /// Each phase of a run has so many rounds, with a restart after each.
@@ -228,8 +228,8 @@ impl<'a, A: App> Version<'a, A> {
 
 /// Encodes a command as a node does while the cluster is below the level of its program.
 fn encode_for_upgrade<A: App>(command: &A::Command) -> Result<Bytes, String> {
-    let (encoded, changed) = encode_checked::<A>(command).map_err(|error| error.to_string())?;
-    if let Some(field) = changed {
+    let encoded = encode_checked::<A>(command).map_err(|error| error.to_string())?;
+    if let Some(field) = changed_field::<A>(command, &encoded) {
         return Err(format!("{field} of a command is changed by encoding and decoding"));
     }
 

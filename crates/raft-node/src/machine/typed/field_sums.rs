@@ -11,8 +11,6 @@ pub(super) struct FieldNumber(usize);
 /// The value itself.
 pub(super) const ROOT: FieldNumber = FieldNumber(0);
 
-/// The default has no fields, not even the root.
-#[derive(Default)]
 pub(crate) struct FieldSums(Vec<Field>);
 
 #[derive(Default)]

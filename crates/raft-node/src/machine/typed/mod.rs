@@ -105,7 +105,7 @@ impl<A: App> Typed<A> {
     /// # Errors
     /// If it does not survive encoding and decoding.
     pub fn encode(command: &A::Command) -> Result<Bytes, CallError> {
-        let (body, _) = encode_checked::<A>(command)?;
+        let body = encode_checked::<A>(command)?;
         Ok(format::command(&Envelope::Command { level: A::level_of(command), request: None }, &body))
     }
 
@@ -170,20 +170,17 @@ fn decode_whole<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<(T, Vec
     Ok((value, dropped))
 }
 
-/// Encodes a command. Also names the field that `apply` would get with another value, if there is one.
-///
-/// # Errors
-/// If it cannot be decoded. In the log, it would stop every node.
-pub(crate) fn encode_checked<A: App>(command: &A::Command) -> Result<(Vec<u8>, Option<String>), CallError> {
+/// In the log, a command that cannot be decoded would stop every node.
+pub(crate) fn encode_checked<A: App>(command: &A::Command) -> Result<Vec<u8>, CallError> {
     let encoded = format::encode(command).map_err(CallError::InvalidCommand)?;
-    let copy: A::Command = format::decode(&encoded).map_err(CallError::InvalidCommand)?;
-    if state_hash::of(command) == state_hash::of(&copy) {
-        return Ok((encoded, None));
-    }
+    decode_whole::<A::Command>(&encoded).map_err(CallError::InvalidCommand)?;
+    Ok(encoded)
+}
 
-    unknown_fields::check(&encoded, &copy).map_err(CallError::InvalidCommand)?;
-    let changed = state_hash::by_field(command).difference(&state_hash::by_field(&copy));
-    Ok((encoded, changed))
+/// Names the field of a command that `apply` would get with another value, if there is one.
+pub(crate) fn changed_field<A: App>(command: &A::Command, encoded: &[u8]) -> Option<String> {
+    let copy: A::Command = format::decode(encoded).ok()?;
+    state_hash::by_field(command).difference(&state_hash::by_field(&copy))
 }
 
 impl<A: App> StateMachine for Typed<A> {

@@ -33,7 +33,7 @@ pub(crate) fn with_list_order(value: &impl Serialize) -> Option<u128> {
 }
 
 pub(crate) fn by_field(value: &impl Serialize) -> FieldSums {
-    let walk = Walk { fields: RefCell::new(FieldSums::new()), ..Walk::new() };
+    let walk = Walk::new();
     let hash = walk.hash(value, Some(ROOT));
 
     let mut fields = walk.fields.into_inner();
@@ -50,7 +50,7 @@ struct Walk {
 
 impl Walk {
     fn new() -> Self {
-        Self { values_left: Cell::new(usize::MAX), does_order_count: false, fields: RefCell::default() }
+        Self { values_left: Cell::new(usize::MAX), does_order_count: false, fields: RefCell::new(FieldSums::new()) }
     }
 
     fn hash(&self, value: &impl Serialize, field: Option<FieldNumber>) -> Option<u64> {
