@@ -45,6 +45,7 @@ pub(crate) struct Lists {
     /// The addresses that servers advertise explicitly.
     pub(crate) advertised: BTreeMap<NodeId, String>,
     pub(crate) stopwatch: Option<fn() -> std::time::Instant>,
+    pub(crate) leader_priority: Option<u8>,
     /// Pending requests, and the servers that took them.
     pub(crate) waiting: BTreeMap<Request, NodeId>,
     pub(crate) outcomes: BTreeMap<Request, Outcome>,
@@ -65,6 +66,7 @@ impl Program for Lists {
 
     fn configure(&mut self, settings: &mut Settings) {
         settings.stopwatch = self.stopwatch;
+        settings.leader_priority = self.leader_priority;
 
         if let Some(address) = self.advertised.get(&settings.node.id) {
             settings.node.advertise_peer = Some(address.clone());

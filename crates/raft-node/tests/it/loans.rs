@@ -139,7 +139,7 @@ impl From<u64> for Gated {
 
 impl Serialize for Gated {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        let _ = self.1.as_ref().filter(|_| self.0 > 0).map(Receiver::recv);
+        while self.0 > 0 && self.1.as_ref().is_some_and(|gate| gate.recv().is_ok()) {}
         self.0.serialize(to)
     }
 }
@@ -161,8 +161,8 @@ async fn a_real_node_reports_its_status_during_a_loan_and_lets_readers_wait() {
     let handle = node.handle();
     handle.call(1, TIMEOUT).await.unwrap();
 
-    let read = async || handle.read(Duration::from_millis(50), |typed| typed.app().0).await;
-    eventually(async || read().await == Err(Failure::Timeout)).await;
+    eventually(async || gate.try_send(()).is_ok()).await;
+    assert_eq!(handle.read(Duration::from_millis(50), |typed| typed.app().0).await, Err(Failure::Timeout));
 
     let open_gate = async {
         handle.stop().await;

@@ -200,7 +200,12 @@ fn a_transfer_for_priority_waits_until_a_lost_disk_is_replaced() {
 /// The replacement of the first must not end the wait for the second.
 #[test]
 fn leader_stays_until_two_lost_disks_are_replaced() {
-    let mut cluster = Cluster::formed(5, 11);
+    // With priority 0, a leader moves within the second between two join requests.
+    let mut cluster = Cluster::stopped(5, 11);
+    cluster.program.leader_priority = Some(0);
+    cluster.start_all();
+    cluster.settle();
+
     let leader = cluster.leader();
     let followers: Vec<_> = cluster.ids().into_iter().filter(|id| *id != leader).collect();
     for wiped in &followers[..2] {
