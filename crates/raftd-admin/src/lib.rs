@@ -1,4 +1,16 @@
-#![doc = include_str!("../README.md")]
+//! `raftctl` and Prometheus metrics for your own state machine on `raft-node`.
+//!
+//! ```no_run
+//! # use raft_node::{NodeConfig, StateMachine, errors::StartError, network::Network};
+//! # async fn run(config: NodeConfig, machine: impl StateMachine) -> Result<(), StartError> {
+//! let node = raftd_admin::start(Network::default(), config, machine)?;
+//! let text = raftd_admin::metrics(&node.handle()).await; // for your `/metrics`
+//! # Ok(())
+//! # }
+//! ```
+//!
+//! The node's port then answers `raftctl status`, `health`, `member`, `leader transfer` and `backup`. Without TLS, it accepts
+//! changes and backups only over loopback.
 
 #[doc(hidden)]
 pub mod catalog;
@@ -11,6 +23,11 @@ use raft_node::{Handle, Network, Node, NodeConfig, Service, StartError, StateMac
 use self::catalog::RaftSample;
 use self::families::{Families, Format};
 pub use self::service::Admin;
+
+/// The README's example is compiled as a test.
+#[cfg(doctest)]
+#[doc = include_str!("../README.md")]
+struct Readme;
 
 /// Starts a node that also serves `raftctl`. If `network` is encrypted, clients must authenticate as peers do.
 ///

@@ -6,8 +6,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use kv_service::cluster::{self, MAX_TIMEOUT, rejection, request_error};
 use kv_store::api::{BackupPart, Consistency, Leadership, Request, RequestError, RequestErrorKind, ResponseBody};
+use kv_store::auth::Right;
 use kv_store::protocol::{AnyRead, ApiCall};
-use kv_store::{Found, Query, Revision};
+use kv_store::{Found, Revision};
 use raft_core::{Instant, LogIndex, NodeId};
 use raft_net::{Frame, FrameKind};
 use raft_node::{Access, Answer, Caller, ConnectionId, Failure, Replies, Service, StateMachine};
@@ -58,7 +59,8 @@ impl Admin {
             // Clients probe a silent connection with this.
             ApiCall::Unwatch(_) | ApiCall::EndTransfer(_) => return Ok(Some((ResponseBody::Unwatched, Bytes::new()))),
             ApiCall::Status(_) => return Ok(Some(status(node))),
-            ApiCall::Read(AnyRead::V1 { query, .. }, _) if is_health_check(&query) => {
+            // `raftctl health` scans a range that can have no keys, and therefore needs no right.
+            ApiCall::Read(read @ AnyRead::V1 { .. }, _) if read.right() == Right::None => {
                 node.read(reading(Read::Health), deadline)
             }
             ApiCall::Members(_) => node.read(reading(Read::Members), deadline),
@@ -109,11 +111,6 @@ impl Admin {
 
         Ok(caller.address.map_or_else(|| "this program".to_owned(), |address| address.to_string()))
     }
-}
-
-/// `raftctl health` scans a range that can have no keys.
-fn is_health_check(query: &Query) -> bool {
-    matches!(query, Query::Scan { prefix, from: Some(from), .. } if from > prefix && !from.starts_with(prefix))
 }
 
 fn status<M: StateMachine>(node: &Node<'_, M>) -> (ResponseBody, Bytes) {
