@@ -1,7 +1,7 @@
 //! During an upgrade, a member with the earlier version *vets* each typed command before it is proposed (ADR 0073).
 //!
 //! In the log, a command that this member does not understand would stop it. So a command goes ahead without an answer only
-//! if the upgraded members are a majority by themselves.
+//! if the upgraded members alone are a majority.
 
 use std::collections::{BTreeMap, BTreeSet};
 

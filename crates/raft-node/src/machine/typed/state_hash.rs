@@ -27,7 +27,7 @@ pub(super) fn if_small(value: &impl Serialize) -> Option<u128> {
     Walk { values_left: Cell::new(MAX_VALUES), ..Walk::new() }.hash(value, None).map(u128::from)
 }
 
-/// A stricter hash for tests. It goes by the names of types, which may differ from compiler to compiler.
+/// A stricter hash for tests. It depends on the names of types, which may differ from compiler to compiler.
 pub(crate) fn with_list_order(value: &impl Serialize) -> Option<u128> {
     Walk { does_order_count: true, ..Walk::new() }.hash(value, None).map(u128::from)
 }
