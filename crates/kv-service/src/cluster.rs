@@ -7,16 +7,16 @@ use kv_store::api::{
     Backup, BackupPlace, LeaderChange, MemberAddress, MemberChange, Members, NodeAddress, NodeStatus, RequestError,
     RequestErrorKind, Response, ResponseBody,
 };
-use kv_store::protocol::{CatchingUp, SlowReplication};
+use kv_store::protocol::{CatchingUp, Leaderless, SlowReplication};
 use kv_store::{Details, LevelBlocker, LevelStatus, MemberAddresses, Revision};
-use raft_core::{Configuration, LogIndex, LogPosition, NodeId, RoleName, Term};
+use raft_core::{Configuration, Half, LogIndex, LogPosition, NodeId, RoleName, Term};
 use raft_net::{Frame, FrameKind};
 use raft_node::{
     Access, CatchUp, CopyCursor, LevelBlocked, MemberRequest, MemberRole, StateCopy, StateMachine, Status,
 };
 use raft_storage::SnapshotPlace;
 
-pub use crate::errors::{rejection, request_error};
+pub use crate::errors::{cause, rejection, request_error};
 
 /// The maximum time for a request, whatever the client asks for.
 pub const MAX_TIMEOUT: Duration = Duration::from_secs(30);
@@ -46,11 +46,26 @@ pub fn status_details<M: StateMachine, W>(node: &Access<'_, M, W>) -> Details {
     let mut details = details(node);
     details.replication = slow_replication(node).map(Box::new);
     details.trouble = node.trouble().map(|trouble| trouble.to_string());
+    details.leaderless = leaderless(node).map(Box::new);
     details
 }
 
+fn leaderless<M: StateMachine, W>(node: &Access<'_, M, W>) -> Option<Leaderless> {
+    let lasted_ms = milliseconds(node.time_without_leader()?);
+
+    let configuration = node.configuration().filter(|configuration| !configuration.is_empty());
+    let voters = |half| Some(configuration?.voters_in(half).map(NodeId::as_u64).collect());
+    let mut voter_sets: Vec<Vec<u64>> = [Half::Old, Half::New].into_iter().filter_map(voters).collect();
+    voter_sets.dedup();
+
+    Some(Leaderless { lasted_ms, voter_sets })
+}
+
+fn milliseconds(time: Duration) -> u64 {
+    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
+}
+
 fn slow_replication<M: StateMachine, W>(node: &Access<'_, M, W>) -> Option<SlowReplication> {
-    let milliseconds = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
     let member = |CatchUp { id, missing_entries, snapshot_bytes, lasted, .. }| CatchingUp {
         id: id.as_u64(),
         missing_entries,

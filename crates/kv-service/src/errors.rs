@@ -2,7 +2,7 @@
 
 use kv_store::api::{RequestError, RequestErrorKind};
 use kv_store::auth::Denial;
-use raft_node::{ChangeRefusal, Failure};
+use raft_node::{Access, ChangeRefusal, Failure, StateMachine};
 
 /// The error for a request that is certainly never applied.
 #[must_use]
@@ -45,6 +45,15 @@ pub fn request_error(failure: Failure) -> RequestError {
         failure.to_string()
     };
     RequestError { kind, message, maybe_applied: failure.maybe_applied() }
+}
+
+/// The cause of a failure, if the node knows more than the failure says. For `raftd-admin`; not covered by the compatibility
+/// promise.
+#[doc(hidden)]
+pub fn cause<M: StateMachine, W>(failure: Failure, node: &Access<'_, M, W>) -> Option<String> {
+    let flaw = node.snapshot_flaw().filter(|_| failure == Failure::CopyLost).map(str::to_owned);
+    let trouble = node.trouble().filter(|_| matches!(failure, Failure::NoLeader | Failure::Timeout));
+    flaw.or(trouble.map(|trouble| trouble.to_string()))
 }
 
 fn change_error_kind(refusal: ChangeRefusal) -> RequestErrorKind {

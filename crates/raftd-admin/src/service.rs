@@ -144,10 +144,7 @@ fn complete<M: StateMachine>(now: Instant, pending: Pending, answer: Answer, nod
 
 /// The node may know more than the failure says.
 fn explained<M: StateMachine>(failure: Failure, node: &Node<'_, M>) -> RequestError {
-    let flaw = node.snapshot_flaw().filter(|_| failure == Failure::CopyLost).map(str::to_owned);
-    let trouble = node.trouble().filter(|_| matches!(failure, Failure::NoLeader | Failure::Timeout));
-
-    let cause = flaw.or(trouble.map(|trouble| trouble.to_string()));
+    let cause = cluster::cause(failure, node);
     RequestError { message: cause.unwrap_or_else(|| failure.to_string()), ..request_error(failure) }
 }
 

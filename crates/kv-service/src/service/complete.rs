@@ -9,7 +9,7 @@ use raft_node::{Answer, Failure, StateCopy};
 
 use super::ClientService;
 use crate::context::Context;
-use crate::errors::request_error;
+use crate::errors::{cause, request_error};
 use crate::reads::{StoreReader, behind};
 use crate::request::{ClientRequest, PendingRead, Waiting};
 use crate::slow_log::Subject;
@@ -112,7 +112,10 @@ impl ClientService {
             return Err(RequestError { kind: RequestErrorKind::Timeout, ..request_error(failure) });
         }
 
-        let unconfirmed = || RequestError { maybe_applied: false, ..request_error(failure) };
+        let mut error = request_error(failure);
+        error.message = cause(failure, context.node).unwrap_or(error.message);
+
+        let unconfirmed = || RequestError { maybe_applied: false, ..error.clone() };
         match request.read.take() {
             Some(PendingRead::Users(wanted)) => {
                 return self.users.handle_confirmed(request, *wanted, Err(unconfirmed()), context);
@@ -132,7 +135,7 @@ impl ClientService {
             )
             | None => {}
         }
-        Err(request_error(failure))
+        Err(error)
     }
 
     /// Rights are checked again, in the state that is read.

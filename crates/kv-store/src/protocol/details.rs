@@ -72,6 +72,20 @@ pub struct Details {
     #[doc(hidden)]
     #[serde(skip)]
     pub trouble: Option<String>,
+    /// For `raftctl`. Only with the node's status, while it knows no leader, and not from releases up to 0.1.4.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub leaderless: Option<Box<Leaderless>>,
+}
+
+/// What a node without a leader is waiting for. For `raftctl`; not covered by the compatibility promise.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Leaderless {
+    /// For how long it has known no leader, at most since its start.
+    pub lasted_ms: u64,
+    /// An election needs a majority of each set. There are two in a joint configuration, and none without a configuration.
+    pub voter_sets: Vec<Vec<u64>>,
 }
 
 /// Replication that is slow or stuck, as one node sees it.
@@ -201,11 +215,12 @@ impl Details {
     #[must_use]
     pub fn to_payload(&self) -> Bytes {
         // Only the last fields can be omitted.
-        let hidden = match (&self.notes, &self.annex, &self.replication, &self.trouble) {
-            (None, None, None, None) => return encoded(self),
-            (notes, None, None, None) => encoded(notes),
-            (notes, annex, None, None) => encoded(&(notes, annex)),
-            (notes, annex, replication, None) => encoded(&(notes, annex, replication)),
+        let hidden = match (&self.notes, &self.annex, &self.replication, &self.trouble, &self.leaderless) {
+            (None, None, None, None, None) => return encoded(self),
+            (notes, None, None, None, None) => encoded(notes),
+            (notes, annex, None, None, None) => encoded(&(notes, annex)),
+            (notes, annex, replication, None, None) => encoded(&(notes, annex, replication)),
+            (notes, annex, replication, trouble, None) => encoded(&(notes, annex, replication, trouble)),
             all => encoded(&all),
         };
         let public = if self.memory.is_some() { encoded(self) } else { encoded(&(self, &self.memory)) };
@@ -223,7 +238,8 @@ impl Details {
         let (notes, later) = postcard::take_from_bytes(later).unwrap_or_default();
         let (annex, later) = postcard::take_from_bytes(later).unwrap_or_default();
         let (replication, later) = postcard::take_from_bytes(later).unwrap_or_default();
-        let trouble = postcard::from_bytes(later).unwrap_or_default();
+        let (trouble, later) = postcard::take_from_bytes(later).unwrap_or_default();
+        let leaderless = postcard::from_bytes(later).unwrap_or_default();
         Some(Self {
             expiries,
             lease_keys,
@@ -235,6 +251,7 @@ impl Details {
             annex,
             replication,
             trouble,
+            leaderless,
         })
     }
 }
@@ -303,7 +320,11 @@ mod tests {
         assert_eq!(with_replication.to_payload()[..], *[&with_annex.to_payload()[..], &[1, 1, 6, 0]].concat());
         let with_trouble = Details { trouble: Some("a".into()), ..with_annex.clone() };
         assert_eq!(with_trouble.to_payload()[..], *[&with_annex.to_payload()[..], &[0, 1, 1, b'a']].concat());
+        let leaderless = Some(Box::new(Leaderless { lasted_ms: 9, voter_sets: vec![vec![3, 4]] }));
+        let without_leader = Details { leaderless, ..with_trouble.clone() };
+        assert_eq!(without_leader.to_payload()[..], *[&with_trouble.to_payload()[..], &[1, 9, 1, 2, 3, 4]].concat());
         for details in [
+            without_leader,
             with_trouble,
             with_replication,
             details,

@@ -82,8 +82,9 @@ pub struct Leadership {
 /// Why a request failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Failure {
-    /// No leader is known: an election, no quorum, or a cluster that has not formed. Nothing was done.
-    #[error("no leader is known; retry, or use another node")]
+    /// No leader is known: an election, no quorum, or a cluster that has not formed. Or this node cannot trust its state.
+    /// Nothing was done.
+    #[error("no leader is known, or this node's state is unusable; retry, and check the status of the nodes")]
     NoLeader,
     /// The server is not the leader, or no longer. Nothing was done.
     #[error("the request did not reach the leader; retry, and send a change of members to the leader itself")]
@@ -95,7 +96,7 @@ pub enum Failure {
     #[error("the leader changed and the command was not applied; retry")]
     Overwritten,
     /// Not done in time. A command may have been applied, or may be yet.
-    #[error("not committed in time; check that a majority of the nodes is reachable")]
+    #[error("not completed in time; check that a majority of the nodes is reachable")]
     Timeout,
     /// The request could not have finished in time, or too many are pending. Nothing was done.
     #[error("too many pending requests; retry later")]

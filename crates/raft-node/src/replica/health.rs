@@ -34,6 +34,8 @@ pub(super) struct Health {
     /// During trouble: when it is logged next.
     log_at: Option<Instant>,
     is_logged: bool,
+    /// The first tick without a leader, until one is known.
+    leaderless_since: Option<Instant>,
 }
 
 /// The recent answers to some commands.
@@ -81,12 +83,17 @@ impl Outcomes {
 impl Health {
     /// What has failed for lack of a leader says nothing about the one that is known now.
     pub(super) fn handle_leader_known(&mut self) {
+        self.leaderless_since = None;
         for outcomes in [&mut self.own_commands, &mut self.all_commands] {
             outcomes.failures.take_if(|failures| failures.last == Failure::NoLeader);
         }
     }
 
-    pub(super) fn log(&mut self, shared: &mut Shared, trouble: Option<Trouble>) {
+    pub(super) fn tick(&mut self, shared: &mut Shared, trouble: Option<Trouble>) {
+        if shared.leader().is_none() {
+            self.leaderless_since.get_or_insert(shared.now);
+        }
+
         match trouble {
             // Elections, forming and joining have their own lines.
             Some(Trouble::NoLeader) => self.log_at = None,
@@ -108,6 +115,12 @@ impl Health {
 }
 
 impl<M: StateMachine, W> Replica<M, W> {
+    /// For how long this server has known no leader; `None` if it knows one.
+    pub(crate) fn time_without_leader(&self) -> Option<Duration> {
+        let now = self.shared.now;
+        self.leader().is_none().then(|| now.since(self.health.leaderless_since.unwrap_or(now)))
+    }
+
     /// Why this server cannot serve its clients, if it cannot.
     #[doc(hidden)]
     pub fn trouble(&self) -> Option<Trouble> {

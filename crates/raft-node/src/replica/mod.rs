@@ -261,7 +261,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.settle();
 
         let trouble = self.trouble();
-        self.health.log(&mut self.shared, trouble);
+        self.health.tick(&mut self.shared, trouble);
     }
 
     /// Keeps the protocol's choice of a successor up to date. A leader ticks with each heartbeat.

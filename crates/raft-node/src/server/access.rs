@@ -289,6 +289,12 @@ impl<M: StateMachine, W> Access<'_, M, W> {
         self.replica.trouble()
     }
 
+    /// For how long this server has known no leader. For `kv-service`; not covered by the compatibility promise.
+    #[doc(hidden)]
+    pub fn time_without_leader(&self) -> Option<Duration> {
+        self.replica.time_without_leader()
+    }
+
     /// Why the state of a typed machine can have no snapshot, if it cannot.
     pub fn snapshot_flaw(&self) -> Option<&str> {
         self.replica.snapshot_flaw()
