@@ -3,6 +3,8 @@
 use kv_store::api::{RequestError, RequestErrorKind};
 use kv_store::{Refusal, Revision};
 
+const APPLIED_BUT_UNREAD: &str = "the transaction was applied, but its results cannot be read: ";
+
 /// The class of an [`Error`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ErrorKind {
@@ -72,7 +74,7 @@ impl Error {
 
     /// The same, of a read that belongs to a transaction which was applied.
     pub(crate) fn after_write(self) -> Self {
-        let message = format!("the transaction was applied, but its results cannot be read: {}", self.message);
+        let message = format!("{APPLIED_BUT_UNREAD}{}", self.message);
         Self { message, maybe_applied: true, ..self }
     }
 
@@ -165,6 +167,15 @@ impl Error {
     #[must_use]
     pub fn is_shed(&self) -> bool {
         self.kind() == ErrorKind::Overloaded && self.refusal().is_none() && !self.maybe_applied
+    }
+
+    /// The part of the message that describes the last attempt, if an outage may be the cause. For `raftctl`; not covered by
+    /// the compatibility promise.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn symptom(&self) -> Option<&str> {
+        let may_be_outage = matches!(self.kind, ErrorKind::Timeout | ErrorKind::NoLeader | ErrorKind::Unavailable);
+        may_be_outage.then(|| self.message.trim_start_matches(APPLIED_BUT_UNREAD))
     }
 
     /// Whether a retry of the operation cannot apply it twice and may succeed: nothing was applied, and the cause is temporary.

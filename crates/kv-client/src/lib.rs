@@ -61,7 +61,11 @@ mod watch;
 pub use api::backup::{Backup, BackupPiece};
 pub use api::cluster::status::{ClusterStatus, HashReport, NodeReport};
 #[doc(hidden)]
-pub use api::cluster::{log_copy::LogReader, redis_data::RedisHashes, status::Overview};
+pub use api::cluster::{
+    log_copy::LogReader,
+    redis_data::RedisHashes,
+    status::{NodeCondition, Overview},
+};
 pub use api::kv::{GetResponse, SetOptions};
 pub use api::lease::{Lease, LeaseDetails, Leases};
 pub use api::lock::Lock;

@@ -104,6 +104,8 @@ pub(crate) struct CommandError {
     pub(crate) is_denied: bool,
     /// What happened and what to do.
     pub(crate) message: String,
+    /// The part of `message` that the diagnosis of an outage may replace.
+    pub(crate) symptom: Option<Box<str>>,
     /// `false` guarantees that nothing was or will be applied.
     pub(crate) maybe_applied: bool,
     /// The oldest retained revision, if the requested one is compacted.
@@ -121,6 +123,7 @@ impl CommandError {
             kind,
             is_denied: false,
             message: message.into(),
+            symptom: None,
             maybe_applied: false,
             oldest: None,
             resume: None,
@@ -149,6 +152,7 @@ impl CommandError {
 impl From<kv_client::Error> for CommandError {
     fn from(error: kv_client::Error) -> Self {
         Self {
+            symptom: error.symptom().map(Into::into),
             is_denied: error.is_denied(),
             maybe_applied: error.maybe_applied(),
             oldest: error.oldest().map(|oldest| oldest.0),

@@ -28,6 +28,8 @@ mod error;
 mod extra;
 mod feed;
 pub mod flags;
+mod habits;
+mod outage;
 pub mod output;
 mod overload;
 mod part_file;

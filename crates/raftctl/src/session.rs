@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
-use kv_client::{Client, ClientConfig, Consistency, Error, Options};
+use kv_client::{Client, ClientConfig, Consistency, Error, Options, Overview};
 
 /// A client and its configuration.
 #[derive(Debug)]
@@ -47,6 +48,18 @@ impl Session {
     /// The certificates and credentials for further clients.
     pub(crate) const fn options(&self) -> &Options {
         &self.options
+    }
+
+    /// Asks all nodes for their status, without affecting the routing of commands. It also asks the leader that the commands
+    /// use, which may have outlived all endpoints.
+    pub(crate) async fn survey(&self, timeout: Duration) -> Result<Overview, Error> {
+        let mut config = ClientConfig { timeout, ..self.config.clone() };
+        let in_use = self.client.address().to_string();
+        if !config.endpoints.contains(&in_use) {
+            config.endpoints.push(in_use);
+        }
+
+        Client::with_options(config, self.options.clone())?.overview().await
     }
 
     /// The same session for a command with its own `--read`.

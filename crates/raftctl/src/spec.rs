@@ -12,6 +12,7 @@ use kv_client::Consistency;
 
 use crate::arguments::Arguments;
 use crate::error::CommandError;
+use crate::outage;
 use crate::output::{Outcome, Output, OutputSink, Report, Sink};
 use crate::session::Session;
 
@@ -141,6 +142,8 @@ pub(crate) enum Mode {
     Offline,
     /// It runs until it is interrupted, so the REPL runs it in the background.
     Stream,
+    /// It ends with a result at Ctrl-C, so the REPL cancels it only at the second one.
+    EndsAtInterrupt,
     /// It cannot run in a script or the REPL, for this reason.
     Alone(&'static str),
     /// As [`Mode::Alone`], and it writes data to standard output, so its report goes to standard error.
@@ -156,7 +159,7 @@ impl Mode {
     pub(crate) const fn only_alone(self) -> Option<&'static str> {
         match self {
             Self::Alone(reason) | Self::WritesData(reason) | Self::Converts(reason) => Some(reason),
-            Self::Ordinary | Self::Offline | Self::Stream | Self::Confirm(_) => None,
+            Self::Ordinary | Self::Offline | Self::Stream | Self::EndsAtInterrupt | Self::Confirm(_) => None,
         }
     }
 }
@@ -233,8 +236,11 @@ impl Invocation {
     ) -> io::Result<Outcome> {
         let mut sink = OutputSink::new(output);
         let own = self.reads.map(|reads| session.with_reads(reads));
-        let outcome = self.command.run_any(own.as_ref().unwrap_or(session), &mut sink).await;
+        let session = own.as_ref().unwrap_or(session);
+        let outcome = self.command.run_any(session, &mut sink).await;
         sink.finish()?;
-        Ok(outcome.map_err(|error| self.spec.blame(error)))
+
+        let Err(error) = outcome else { return Ok(outcome) };
+        Ok(Err(outage::explain(self.spec.blame(error), session).await))
     }
 }

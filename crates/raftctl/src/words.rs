@@ -118,6 +118,11 @@ pub(crate) fn has_bare_json(line: &[u8]) -> bool {
     false
 }
 
+/// Whether `word` begins like a negative number, which no flag does.
+pub(crate) const fn is_negative_number(word: &[u8]) -> bool {
+    matches!(word, [b'-', b'0'..=b'9', ..] | [b'-', b'.', b'0'..=b'9', ..])
+}
+
 /// Returns the end of the blanks and escaped line ends that begin at byte `at`.
 pub(crate) fn gap_end(line: &[u8], mut at: usize, is_blank: impl Fn(u8) -> bool) -> usize {
     loop {

@@ -1,5 +1,7 @@
 //! The REPL on a terminal: Tab, Ctrl-C, and events that appear above the line.
 
+mod keys;
+
 use std::process::Command;
 use std::time::Duration;
 
@@ -23,13 +25,20 @@ fn repl(cluster: &Cluster) -> Terminal {
 
 /// The same, with a redirection of the shell.
 fn repl_with(cluster: &Cluster, redirection: &str) -> Terminal {
+    start(command(cluster, &cluster.endpoints(), redirection))
+}
+
+fn command(cluster: &Cluster, endpoints: &[String], redirection: &str) -> Command {
     let home = cluster.folder().join("home");
     std::fs::create_dir_all(&home).unwrap();
-    let endpoints = cluster.endpoints();
     let mut command = Command::new("sh");
     command.args(["-c", &format!("exec \"$0\" --endpoints \"$1\" {redirection}")]);
     command.arg(&programs().raftctl).arg(endpoints.join(",")).current_dir(cluster.folder());
     command.env("HOME", home).env_remove("XDG_STATE_HOME").env("NO_COLOR", "1").env("TERM", "xterm");
+    command
+}
+
+fn start(command: Command) -> Terminal {
     let mut terminal = Session::spawn(command).unwrap();
     terminal.set_expect_timeout(Some(PATIENCE));
     sees(&mut terminal, PROMPT);
@@ -317,4 +326,58 @@ fn a_deletion_that_does_not_fit_into_the_history_needs_consent() {
         sees(&mut terminal, "`revert` cannot bring them back");
         answers(&mut terminal, answer, result);
     }
+}
+
+#[test]
+fn values_can_be_seen_as_stored_but_never_control_the_terminal() {
+    let cluster = Cluster::start(1);
+    let json = r#"{"m":"say \"hi\""}"#;
+    for (key, value) in [("json", json), ("text", "C:\\temp\nD:"), ("control", "\u{1b}[2J\r")] {
+        cluster.ctl().run(&["set", key, value]).done();
+    }
+
+    let mut terminal = repl(&cluster);
+    for line in ["get json", "get json --raw", "scan json", "history json", "txn 'then get json'"] {
+        answers(&mut terminal, line, json);
+    }
+    answers(&mut terminal, "get text", "--raw shows it as stored");
+    answers(&mut terminal, "get text --raw", "C:\\temp\r\nD:\r\n");
+    answers(&mut terminal, "get control --raw", r"\u{1b}[2J\r");
+    answers(&mut terminal, "get absent --raw", "not found");
+}
+
+#[test]
+fn habits_of_other_tools_work_or_get_a_hint() {
+    let cluster = Cluster::start(1);
+    assert_eq!(cluster.ctl().run(&["incr", "user:1", "-1"]).done()["value"], -1);
+
+    let mut terminal = repl(&cluster);
+    for (line, answer) in [
+        ("scan *", "`scan` alone covers all keys"),
+        ("scan 0", "not a cursor"),
+        ("get user:*", "`scan --prefix user:`"),
+        ("count user:*", "`count --prefix user:`"),
+        ("del *", "`del --all`"),
+        ("get user:1;", "the semicolon is part of the last argument"),
+        ("incr user:1 -2", "-3"),
+    ] {
+        answers(&mut terminal, line, answer);
+    }
+    enter(&mut terminal, r"\q");
+    sees_the_end(terminal);
+}
+
+#[test]
+fn the_cluster_is_observed_through_the_leader_after_the_only_endpoint_has_died() {
+    // Long election timeouts, so that the leader stays.
+    let mut cluster = Cluster::start_with(3, &["--election-timeout", "1s..2s", "--heartbeat-interval", "100ms"]);
+    let leader = cluster.leader();
+    let followers: Vec<u64> = cluster.ids().into_iter().filter(|id| *id != leader).collect();
+    let mut terminal = start(command(&cluster, &[cluster.address(followers[0])], ""));
+    answers(&mut terminal, "set a 1", "set, revision 1");
+
+    for id in followers {
+        cluster.node(id).kill();
+    }
+    sees(&mut terminal, "-- 1 of 3 nodes responds, but a majority needs 2");
 }

@@ -7,6 +7,7 @@ use clap::{Arg, ArgAction, ValueHint};
 use crate::arguments::Arguments;
 use crate::error::CommandError;
 use crate::extra;
+use crate::habits;
 use crate::output::json::{Json, json};
 use crate::output::text::Text;
 use crate::output::{Report, Sink};
@@ -36,7 +37,8 @@ impl Help {
     fn parse(arguments: &Arguments) -> Parsed {
         match arguments.word(0).map(|topic| String::from_utf8_lossy(topic).into_owned()) {
             Some(topic) if super::find(&topic).is_none() => {
-                Err(format!("unknown command {}; `help` lists them", printable(topic.as_bytes())))
+                let hint = habits::for_command(&topic).unwrap_or("`help` lists them");
+                Err(format!("unknown command {}; {hint}", printable(topic.as_bytes())))
             }
             topic => Ok(Box::new(Self { topic })),
         }

@@ -12,6 +12,8 @@ use kv_store::ops::MAX_PUT_BYTES;
 use super::lease::{expiry_fields, expiry_text};
 use crate::arguments::{Arguments, lease_id, number, time_to_live};
 use crate::error::{CommandError, FailureKind};
+use crate::habits;
+use crate::output::escape::is_plain_text;
 use crate::output::json::{Json, bytes_field, joined, json};
 use crate::output::text::{Text, tabbed};
 use crate::output::{Report, Sink};
@@ -90,8 +92,8 @@ pub(super) const COMMANDS: &[Spec] = &[
         usage: "KEY [BY]",
         summary: "add BY (default 1) to an integer",
         words: (1, 2),
-        notes: "A missing key counts as 0. Put `--` before a negative BY.",
-        examples: &["incr visits", "incr visits 10", "incr stock -- -3"],
+        notes: "A missing key counts as 0. BY may be negative.",
+        examples: &["incr visits", "incr visits 10", "incr stock -3"],
         writes: true,
         parse: Increment::parse,
         ..Spec::DEFAULT
@@ -128,6 +130,7 @@ impl Command for Get {
         };
         let expiry = details.and_then(|details| *details.expiries.first()?);
         if got.item.is_none() {
+            habits::note_pattern(sink, "scan", &key);
             redis_data::note_empty(session, sink, "get").await;
         }
         Ok(Got { key, found: got.item.map(Value::of), expiry, revision: got.revision.0, raw: self.raw })
@@ -171,9 +174,15 @@ impl Report for Got {
             (Some(found), true) => Text::out(found.value.clone()),
             (None, true) => Text::default(),
             (Some(found), false) => {
+                let out = tabbed([&*found.value], is_terminal);
+                let is_escaped = out.strip_suffix(b"\n") != Some(&found.value);
+
                 // A pipe gets only the value.
-                let note = self.expiry.filter(|_| is_terminal).map(expiry_text);
-                Text { out: tabbed([&*found.value], is_terminal), note: note.unwrap_or_default() }
+                let mut notes = Vec::from_iter(self.expiry.filter(|_| is_terminal).map(expiry_text));
+                if is_escaped && is_plain_text(&found.value) {
+                    notes.push("shown with escapes; --raw shows it as stored".to_owned());
+                }
+                Text { out, note: notes.join("\n") }
             }
             (None, false) => Text::note(format!("not found: {}", quote(&self.key))),
         }

@@ -16,7 +16,7 @@ use crate::output::text::{Text, counted};
 use crate::output::{Report, Sink};
 use crate::part_file::PartFile;
 use crate::session::Session;
-use crate::spec::{Command, FlagSpec, Parsed, Spec};
+use crate::spec::{Command, FlagSpec, Mode, Parsed, Spec};
 use crate::words::quote;
 
 pub(super) const COMMANDS: &[Spec] = &[Spec {
@@ -73,6 +73,10 @@ impl Command for Record {
         part.finish()?;
         let (nodes, missing) = feed.nodes().partition(|node| events.iter().any(|event| event.node == *node));
         Ok(Recorded { file: self.file.to_string_lossy().into_owned(), length, events: events.len(), nodes, missing })
+    }
+
+    fn mode(&self) -> Mode {
+        Mode::EndsAtInterrupt
     }
 }
 

@@ -73,7 +73,7 @@ fn numbers_are_read_whole_and_within_limits() {
     assert_eq!(parse("incr n -- -9223372036854775808"), Ok(Command::Increment { key: b"n".into(), by: i64::MIN }));
     usage("incr n 9223372036854775808", "64-bit");
     usage("incr n 1.5", "64-bit");
-    usage("incr n -5", "put `--` before");
+    assert_eq!(parse("incr n -5"), parse("incr n -- -5"));
     usage("scan --limit 0", "from 1 to");
     usage("scan --limit x", "from 1 to");
     usage("hash --rev -1", "from 0 to");

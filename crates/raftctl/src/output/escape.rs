@@ -2,14 +2,41 @@
 
 use std::fmt::Write as _;
 
+use serde::de::IgnoredAny;
+
 /// Escapes `bytes` for a terminal: control characters, direction marks, invalid UTF-8 and the backslash.
 #[must_use]
 pub fn escape(bytes: &[u8]) -> String {
+    escape_with(bytes, |escaped, character| escaped.extend(character.escape_default()))
+}
+
+/// As [`escape`], but backslashes, tabs and line ends stay, so that text looks as it was stored.
+pub(crate) fn escape_controls(bytes: &[u8]) -> String {
+    escape_with(bytes, String::push)
+}
+
+/// Whether a terminal can show `bytes` as they are.
+pub(crate) fn is_plain_text(bytes: &[u8]) -> bool {
+    escape_controls(bytes).as_bytes() == bytes
+}
+
+/// As [`escape`], but JSON on one line stays as it is: its backslashes are escapes already.
+pub(crate) fn escape_unless_json(bytes: &[u8]) -> String {
+    let is_json = |text| serde_json::from_str::<IgnoredAny>(text).is_ok();
+    match str::from_utf8(bytes) {
+        Ok(text) if !text.contains(controls_terminal) && is_json(text) => text.to_owned(),
+        Ok(_) | Err(_) => escape(bytes),
+    }
+}
+
+/// `push_ambiguous` appends the characters that are harmless, but could be taken for an escape or a separator.
+fn escape_with(bytes: &[u8], push_ambiguous: impl Fn(&mut String, char)) -> String {
     let mut escaped = String::with_capacity(bytes.len());
     for chunk in bytes.utf8_chunks() {
         for character in chunk.valid().chars() {
             match character {
-                '\\' | '\n' | '\t' | '\r' => escaped.extend(character.escape_default()),
+                '\\' | '\n' | '\t' => push_ambiguous(&mut escaped, character),
+                '\r' => escaped.extend(character.escape_default()),
                 other => push_harmless(&mut escaped, other),
             }
         }
@@ -61,6 +88,13 @@ pub(crate) const fn controls_terminal(character: char) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn json_keeps_its_backslashes_unless_it_would_control_the_terminal() {
+        assert_eq!(escape_unless_json(br#"{"m":"\"a\"\n"}"#), r#"{"m":"\"a\"\n"}"#);
+        assert_eq!(escape_unless_json("[\"\u{9b}\"]".as_bytes()), r#"["\u{9b}"]"#);
+        assert_eq!(escape_unless_json(br"a\n"), r"a\\n");
+    }
 
     #[test]
     fn escaped_json_has_the_same_value() {

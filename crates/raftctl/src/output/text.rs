@@ -1,6 +1,6 @@
 //! Building blocks for the text form of reports.
 
-use super::escape::escape;
+use super::escape::escape_unless_json;
 
 /// The text form of a result: the result itself, and a note that explains it.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -28,7 +28,7 @@ impl Text {
 /// Joins keys and values to one line, separated by tabs. On a terminal they are escaped, so that stored bytes cannot control
 /// it. A pipe gets them unchanged.
 pub(crate) fn tabbed<'a>(fields: impl IntoIterator<Item = &'a [u8]>, is_terminal: bool) -> Vec<u8> {
-    let shown = |bytes: &[u8]| if is_terminal { escape(bytes).into_bytes() } else { bytes.to_vec() };
+    let shown = |bytes: &[u8]| if is_terminal { escape_unless_json(bytes).into_bytes() } else { bytes.to_vec() };
     let mut line = fields.into_iter().map(shown).collect::<Vec<_>>().join(&b'\t');
     line.push(b'\n');
     line

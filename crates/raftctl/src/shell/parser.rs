@@ -2,7 +2,7 @@
 //! both to the row's parser.
 //!
 //! Flags may follow the command in any position; `--` ends them. The value of a flag follows `=` or is the next word, even if
-//! that begins with a dash.
+//! that begins with a dash. A negative number is never a flag.
 
 use std::ffi::OsString;
 use std::os::unix::ffi::OsStringExt;
@@ -15,32 +15,9 @@ use crate::commands::{self, help};
 use crate::error::CommandError;
 use crate::extra;
 use crate::flags::{Flags, Read};
+use crate::habits;
 use crate::spec::{Invocation, Spec};
-use crate::words::{MAX_PRINTED, printable};
-
-/// Commands that users know from etcdctl, redis-cli and Consul, and what does their job here.
-const ELSEWHERE: &[(&[&str], &str)] = &[
-    (&["snapshot", "save"], "`backup FILE` saves a snapshot, and `raftd restore` restores one"),
-    (&["restore"], "`raftd restore` starts a cluster from a backup; `revert` and `import file` restore keys"),
-    (&["keys", "list"], "`scan --keys` lists keys"),
-    (&["delete"], "`del` deletes keys"),
-    (&["undo", "rollback"], "`revert` puts keys back as they were"),
-    (&["dump"], "`export` writes keys to standard output"),
-    (&["endpoint", "info"], "`status` and `health` describe the nodes"),
-];
-
-/// Flags of etcdctl and Consul, and what does their job here.
-const FLAGS_ELSEWHERE: &[(&[&str], &str)] = &[
-    (&["-w", "--write-out", "-format", "-detailed"], "`--output json` prints JSON"),
-    (&["-recurse"], "`scan PREFIX` reads several keys, and `del --prefix` deletes them"),
-    (&["--keys-only", "-keys"], "`scan --keys` lists keys"),
-    (&["--print-value-only"], "`get` prints only the value"),
-    (&["--consistency", "-stale"], "`--read local` reads without asking the leader"),
-    (&["--command-timeout", "--dial-timeout"], "`--timeout` limits the time of a command"),
-    (&["-http-addr"], "`--endpoints` names the nodes"),
-    (&["-cas", "-modify-index"], "`cas` and `txn` write under a condition"),
-    (&["-acquire", "-release", "-session"], "`lock` runs a command under a lock"),
-];
+use crate::words::{MAX_PRINTED, is_negative_number, printable};
 
 /// Where the words come from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -104,7 +81,7 @@ fn invocation(spec: &'static Spec, words: &[Vec<u8>], origin: Origin) -> Result<
     if wants_help {
         return Ok(help::about(spec));
     }
-    check_count(spec, arguments.words.len())?;
+    check_count(spec, &arguments.words)?;
     if let Some(word) = arguments.words.first_mut()
         && spec.subcommands().any(|subcommand| word.eq_ignore_ascii_case(subcommand.as_bytes()))
     {
@@ -138,7 +115,7 @@ fn tokens<'a>(spec: &Spec, words: &'a [Vec<u8>]) -> Vec<Result<Token<'a>, String
                 tokens.extend(words.by_ref().map(|word| Ok(Token::Word(word))));
             }
             b"--help" | b"-h" => tokens.push(Ok(Token::Help)),
-            [b'-', _, ..] => tokens.push(flag(spec, word, &mut words)),
+            [b'-', _, ..] if !is_negative_number(word) => tokens.push(flag(spec, word, &mut words)),
             _ => tokens.push(Ok(Token::Word(word))),
         }
     }
@@ -168,9 +145,8 @@ fn flag<'a>(spec: &Spec, word: &'a [u8], rest: &mut impl Iterator<Item = &'a [u8
 
 fn unknown_command(name: &str) -> CommandError {
     let lower = name.to_lowercase();
-    let elsewhere = ELSEWHERE.iter().find(|(names, _)| names.contains(&&*lower));
-    let hint = match (elsewhere, nearest(&lower, commands::all().map(|spec| spec.name))) {
-        (Some((_, hint)), _) => (*hint).to_owned(),
+    let hint = match (habits::for_command(name), nearest(&lower, commands::all().map(|spec| spec.name))) {
+        (Some(hint), _) => hint.to_owned(),
         (None, Some(near)) => format!("did you mean `{near}`?"),
         (None, None) => "`help` lists the commands".to_owned(),
     };
@@ -185,13 +161,12 @@ fn unknown_flag(spec: &Spec, spelling: &[u8]) -> String {
         Flags::all().get_arguments().filter_map(|flag| Some(format!("--{}", flag.get_long()?))).collect();
     let names = spec.flags.iter().map(|flag| flag.name).chain(global.iter().map(String::as_str));
     let typed = String::from_utf8_lossy(spelling);
-    let elsewhere = FLAGS_ELSEWHERE.iter().find(|(names, _)| names.contains(&&*typed));
-    let hint = match (elsewhere, nearest(&typed, names)) {
+    let hint = match (habits::for_flag(spelling), nearest(&typed, names)) {
         // Users of etcdctl expect `get` to read ranges.
         _ if spec.name == "get" && matches!(spelling, b"--prefix" | b"--from-key" | b"--to-key") => {
             "use `scan` to read several keys, as in `scan config/`".to_owned()
         }
-        (Some((_, hint)), _) => (*hint).to_owned(),
+        (Some(hint), _) => hint.to_owned(),
         (None, Some(near)) => format!("did you mean {near}?"),
         (None, None) => "put `--` before a value that begins with a dash".to_owned(),
     };
@@ -208,13 +183,19 @@ fn nearest<'a>(typed: &str, names: impl Iterator<Item = &'a str>) -> Option<&'a 
         .map(|(_, name)| name)
 }
 
-fn check_count(spec: &Spec, given: usize) -> Result<(), String> {
+fn check_count(spec: &Spec, words: &[Vec<u8>]) -> Result<(), String> {
     let (fewest, most) = spec.words;
-    if (fewest..=most).contains(&given) {
-        return Ok(());
+    if words.len() < fewest {
+        return Err(format!("missing argument; expected {}", spec.usage_line()));
     }
-    let what = if given < fewest { "missing argument" } else { "too many arguments (quote one that contains spaces)" };
-    Err(format!("{what}; expected {}", spec.usage_line()))
+    if words.len() > most {
+        let hint = habits::for_surplus(spec.name, words).map(|hint| format!("; {hint}")).unwrap_or_default();
+        return Err(format!(
+            "too many arguments (quote one that contains spaces); expected {}{hint}",
+            spec.usage_line()
+        ));
+    }
+    Ok(())
 }
 
 #[cfg(test)]
@@ -286,6 +267,37 @@ pub(crate) mod tests {
         assert_usage("HEAL", "only at the prompt of a local cluster");
         assert_usage("view", "open a node's address in a browser");
         assert_usage("remove 2", "`member remove`");
+    }
+
+    #[test]
+    fn a_negative_number_is_never_a_flag() {
+        assert_same("incr a -1", "incr -- a -1");
+        assert_same("cas -1 -.5 -2e3", "cas -- -1 -.5 -2e3");
+        assert_same("set t -5°C --ttl 1s", "set --ttl 1s -- t -5°C");
+        assert_usage("set t -x", "put `--` before");
+    }
+
+    #[test]
+    fn habits_of_redis_cli_and_psql_get_their_hint() {
+        for (line, hint) in [
+            ("EXISTS a", "`get KEY`"),
+            ("help exists", "`get KEY`"),
+            ("decr a", "`incr stock -1`"),
+            ("hget a b", "a Redis client"),
+            ("set a 1 EX 10", "`set KEY VALUE --ttl 10s`"),
+            ("set a 1 nx", "`set KEY VALUE --if-absent`"),
+            ("del a b", "delete several keys"),
+            ("scan 0 match a*", "no cursor"),
+            ("BEGIN;", "one transaction"),
+            ("status;", "without a semicolon"),
+            ("set a 1; get a", "one command per line"),
+            ("select * from a;", "no SQL"),
+            (r"\dt", "`scan --keys`"),
+            ("scan | less", "in your shell"),
+            ("raftctl get a", "leave out the name"),
+        ] {
+            assert_usage(line, hint);
+        }
     }
 
     #[test]

@@ -102,6 +102,19 @@ fn read(line: Line) -> Result<Option<Invocation>, CommandError> {
 /// # Errors
 /// If it is invalid, or only allowed as a single command.
 pub(crate) fn parse_line(line: &[u8]) -> Result<Option<Invocation>, CommandError> {
+    parse_any_line(line)?.map(check_fits_session).transpose()
+}
+
+/// Rejects a command that can only run on its own.
+pub(super) fn check_fits_session(invocation: Invocation) -> Result<Invocation, CommandError> {
+    match invocation.mode().only_alone() {
+        Some(reason) => Err(invocation.spec.blame(CommandError::usage(reason))),
+        None => Ok(invocation),
+    }
+}
+
+/// As [`parse_line`], whatever the mode of the command.
+pub(super) fn parse_any_line(line: &[u8]) -> Result<Option<Invocation>, CommandError> {
     let words = match words::split(line) {
         _ if line.trim_ascii_start().starts_with(b"#") => return Ok(None),
         Ok(words) if words.is_empty() => return Ok(None),
@@ -109,10 +122,7 @@ pub(crate) fn parse_line(line: &[u8]) -> Result<Option<Invocation>, CommandError
         Err(error) => return Err(refusal(line, FailureKind::Usage, error.to_string())),
     };
     let invocation = parser::parse(&words, Origin::Session)?;
-    match invocation.mode().only_alone() {
-        Some(reason) => Err(invocation.spec.blame(CommandError::usage(reason))),
-        None => Ok(Some(Invocation { note: words::has_bare_json(line).then_some(QUOTES_DROPPED), ..invocation })),
-    }
+    Ok(Some(Invocation { note: words::has_bare_json(line).then_some(QUOTES_DROPPED), ..invocation }))
 }
 
 /// The error of a line that cannot be split into words. Its first word names the command.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use kv_store::api::{Consistency, LeaderChange, NodeStatus, RequestBody, RequestErrorKind, Response, ResponseBody};
-use kv_store::protocol::{AnnexStatus, SlowReplication};
+use kv_store::protocol::{AnnexStatus, Leaderless, SlowReplication};
 use kv_store::{Details, LevelStatus, NodeMemory, NodeStatistics, Query, ReadOptions, Revision, StateHash};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
@@ -83,6 +83,21 @@ pub struct Overview {
     pub redis: BTreeMap<u64, AnnexStatus>,
     /// Replication that is slow or stuck.
     pub replication: BTreeMap<u64, SlowReplication>,
+    /// What explains an outage.
+    pub conditions: BTreeMap<u64, NodeCondition>,
+}
+
+/// What one node contributes to the diagnosis of an outage. For `raftctl`; not covered by the compatibility promise.
+#[derive(Clone, Debug, Default)]
+pub struct NodeCondition {
+    /// Whether it has responded at one of the client's endpoints.
+    pub is_endpoint: bool,
+    /// The members without a vote, if it reports them.
+    pub learners: Option<Vec<u64>>,
+    /// Why it cannot serve its clients.
+    pub trouble: Option<String>,
+    /// Its wait for a leader.
+    pub leaderless: Option<Box<Leaderless>>,
 }
 
 /// # Status
@@ -133,6 +148,7 @@ impl Client {
             statistics: found.iter_mut().filter_map(|(id, view)| Some((*id, *view.statistics.take()?))).collect(),
             redis: found.iter().filter_map(|(id, view)| Some((*id, *view.redis.as_deref()?))).collect(),
             replication: found.iter_mut().filter_map(|(id, view)| Some((*id, *view.replication.take()?))).collect(),
+            conditions: found.iter().map(|(id, view)| (*id, view.condition.clone())).collect(),
             cluster: summary(found),
         })
     }
@@ -319,19 +335,8 @@ impl Client {
         while let Some(response) = requests.join_next().await {
             match response {
                 Ok((address, Ok((ResponseBody::NodeStatus(status), details)))) => {
-                    let Details { members, feature_level, statistics, memory, annex: redis, replication, .. } =
-                        details.unwrap_or_default();
-                    let peers = members.into_iter().map(|member| (member.id, member.peers)).collect();
-                    statuses.add(NodeView {
-                        address,
-                        status,
-                        peers,
-                        feature_level,
-                        statistics,
-                        memory,
-                        redis,
-                        replication,
-                    });
+                    let endpoints = &self.shared.state.config.endpoints;
+                    statuses.add(NodeView::new(address, status, details.unwrap_or_default(), endpoints));
                 }
                 Ok((
                     address,
@@ -393,6 +398,22 @@ pub(super) struct NodeView {
     memory: Option<Box<NodeMemory>>,
     pub(super) redis: Option<Box<AnnexStatus>>,
     replication: Option<Box<SlowReplication>>,
+    condition: NodeCondition,
+}
+
+impl NodeView {
+    fn new(address: String, status: NodeStatus, details: Details, endpoints: &[String]) -> Self {
+        let condition = NodeCondition {
+            is_endpoint: endpoints.contains(&address),
+            learners: details.notes.map(|notes| notes.learners),
+            trouble: details.trouble,
+            leaderless: details.leaderless,
+        };
+
+        let Details { members, feature_level, statistics, memory, annex: redis, replication, .. } = details;
+        let peers = members.into_iter().map(|member| (member.id, member.peers)).collect();
+        Self { address, status, peers, feature_level, statistics, memory, redis, replication, condition }
+    }
 }
 
 /// The responses to a round of requests.

@@ -29,6 +29,7 @@ fn status(id: u64, term: u64, leader: Option<u64>, members: &[(u64, Option<&str>
         memory: None,
         redis: None,
         replication: None,
+        condition: NodeCondition::default(),
     }
 }
 

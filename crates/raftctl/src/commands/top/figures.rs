@@ -92,6 +92,7 @@ impl Figures {
             statistics: BTreeMap::new(),
             redis: BTreeMap::new(),
             replication: BTreeMap::new(),
+            conditions: BTreeMap::new(),
         });
         self.outage = Some(reason);
     }

@@ -42,6 +42,7 @@ fn survey_at(seconds: u64, change: impl Fn(&mut NodeStatistics)) -> Overview {
         statistics: [(1, leader)].into(),
         redis: [].into(),
         replication: [].into(),
+        conditions: [].into(),
     }
 }
 

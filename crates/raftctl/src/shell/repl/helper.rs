@@ -2,28 +2,39 @@
 
 use std::borrow::Cow;
 
+use rustix::process::{Signal, getpid, kill_process};
 use rustyline::completion::{Completer, Pair};
 use rustyline::highlight::{CmdKind, Highlighter};
-use rustyline::hint::Hinter;
-use rustyline::validate::{ValidationContext, ValidationResult, Validator};
-use rustyline::{Context, Helper};
+use rustyline::hint::{Hint, Hinter};
+use rustyline::{Context, Helper, Validator};
 
-use super::keys::LiveKeys;
+use super::keys::{LiveKeys, Matches};
 use super::line::{self, Expected, Part};
 use super::observer::{Observer, PROMPT_END};
 use crate::words;
 
-/// Completes, hints, colours and validates the line.
-#[derive(Helper)]
+/// Why a line is read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Purpose {
+    Command,
+    /// An answer, or the continuation of a command.
+    Text,
+    /// To empty the editor's buffer. It must not wait for a key.
+    Discard,
+}
+
+/// Completes, hints and colours the line.
+#[derive(Helper, Validator)]
 pub(super) struct EditorHooks {
     keys: LiveKeys,
     observer: Observer,
     has_colour: bool,
+    pub(super) purpose: Purpose,
 }
 
 impl EditorHooks {
     pub(super) const fn new(keys: LiveKeys, observer: Observer, has_colour: bool) -> Self {
-        Self { keys, observer, has_colour }
+        Self { keys, observer, has_colour, purpose: Purpose::Command }
     }
 }
 
@@ -42,29 +53,66 @@ impl Completer for EditorHooks {
     type Candidate = Pair;
 
     fn complete(&self, line: &str, position: usize, _: &Context<'_>) -> rustyline::Result<(usize, Vec<Pair>)> {
+        if self.purpose != Purpose::Command {
+            return Ok((position, Vec::new()));
+        }
+
         let (start, expected) = line::expected(line.get(..position).unwrap_or(line));
+        let pair = |word: String| Pair { replacement: format!("{word} "), display: word };
         let candidates = match expected {
-            Expected::Words(words) => words.into_iter().map(str::to_owned).collect(),
-            Expected::Key(prefix) => self.keys.with_prefix(&prefix).iter().map(|key| words::quote(key)).collect(),
+            Expected::Words(words) => words.into_iter().map(|word| pair(word.to_owned())).collect(),
+            Expected::Key(prefix) => {
+                let Matches { keys, has_more } = self.keys.with_prefix(&prefix);
+                // The editor inserts what all candidates have in common, which the keys that are not listed may lack.
+                let more = has_more.then(|| Pair { display: "…".to_owned(), replacement: String::new() });
+                keys.iter().map(|key| pair(words::quote(key))).chain(more).collect()
+            }
             Expected::Anything => Vec::new(),
         };
-        let pair = |word: String| Pair { replacement: format!("{word} "), display: word };
-        Ok((start, candidates.into_iter().map(pair).collect()))
+        Ok((start, candidates))
+    }
+}
+
+/// The dim text after the cursor.
+pub(super) enum Suggestion {
+    /// The rest of a command's name, which the right arrow accepts.
+    Name(String),
+    /// Placeholders, which are only to be read.
+    Usage(String),
+}
+
+impl Hint for Suggestion {
+    fn display(&self) -> &str {
+        let (Self::Name(text) | Self::Usage(text)) = self;
+        text
+    }
+
+    fn completion(&self) -> Option<&str> {
+        matches!(self, Self::Name(_)).then(|| self.display())
     }
 }
 
 impl Hinter for EditorHooks {
-    type Hint = String;
+    type Hint = Suggestion;
 
-    fn hint(&self, line: &str, position: usize, _: &Context<'_>) -> Option<String> {
+    fn hint(&self, line: &str, position: usize, _: &Context<'_>) -> Option<Suggestion> {
+        if self.purpose == Purpose::Discard {
+            // This hook runs when the editor has taken over SIGINT, and before it waits. If this fails, a key ends the wait.
+            let _ = kill_process(getpid(), Signal::INT);
+        }
+
         // Without colour a hint looks like typed text.
-        if position < line.len() || !self.has_colour { None } else { line::hint(line) }
+        if self.purpose != Purpose::Command || position < line.len() || !self.has_colour {
+            return None;
+        }
+        let text = line::hint(line)?;
+        Some(if line.ends_with(char::is_whitespace) { Suggestion::Usage(text) } else { Suggestion::Name(text) })
     }
 }
 
 impl Highlighter for EditorHooks {
     fn highlight<'l>(&self, line: &'l str, _: usize) -> Cow<'l, str> {
-        if !self.has_colour {
+        if !self.has_colour || self.purpose != Purpose::Command {
             return Cow::Borrowed(line);
         }
         Cow::Owned(line::parts(line).into_iter().map(|(text, part)| coloured(text, part)).collect())
@@ -85,12 +133,5 @@ impl Highlighter for EditorHooks {
 
     fn highlight_char(&self, _: &str, _: usize, kind: CmdKind) -> bool {
         self.has_colour && !matches!(kind, CmdKind::MoveCursor)
-    }
-}
-
-impl Validator for EditorHooks {
-    fn validate(&self, context: &mut ValidationContext<'_>) -> rustyline::Result<ValidationResult> {
-        let is_unfinished = line::is_unfinished(context.input());
-        Ok(if is_unfinished { ValidationResult::Incomplete } else { ValidationResult::Valid(None) })
     }
 }

@@ -13,6 +13,13 @@ const ROUND_TRIPS: u32 = 8;
 /// The maximum number of keys offered.
 const MAX_KEYS: u32 = 200;
 
+/// The first keys with a prefix.
+#[derive(Default)]
+pub(super) struct Matches {
+    pub(super) keys: Vec<Vec<u8>>,
+    pub(super) has_more: bool,
+}
+
 /// Sends a local read to every endpoint and takes the first answer, which may be stale. This needs no quorum.
 #[derive(Debug)]
 pub(super) struct LiveKeys {
@@ -35,7 +42,7 @@ impl LiveKeys {
     }
 
     /// Returns the first keys that begin with `prefix`; none if no endpoint answers in time.
-    pub(super) fn with_prefix(&self, prefix: &[u8]) -> Vec<Vec<u8>> {
+    pub(super) fn with_prefix(&self, prefix: &[u8]) -> Matches {
         let request = ScanRequest {
             prefix: prefix.to_vec().into(),
             from: None,
@@ -53,10 +60,11 @@ impl LiveKeys {
             let first = async {
                 while let Some(answer) = asked.join_next().await {
                     if let Ok(Ok(page)) = answer {
-                        return page.items.into_iter().map(|item| item.key.into()).collect();
+                        let keys = page.items.into_iter().map(|item| item.key.into()).collect();
+                        return Matches { keys, has_more: page.next.is_some() };
                     }
                 }
-                Vec::new()
+                Matches::default()
             };
             let round_trip = self.observer.as_ref().and_then(Client::round_trip).unwrap_or_default();
             tokio::time::timeout(TIMEOUT + ROUND_TRIPS * round_trip, first).await.unwrap_or_default()

@@ -4,6 +4,9 @@ use crate::spec::{FlagSpec, Spec};
 use crate::words::{self, SplitError};
 use crate::{commands, extra};
 
+/// The only global flag that a line can have.
+const READ: FlagSpec = FlagSpec::valued("--read", "CONSISTENCY", "");
+
 /// The kind of a part of the line, for its colour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Part {
@@ -48,7 +51,7 @@ impl<'a> Typed<'a> {
             start: expected(line.get(..cursor).unwrap_or(line)).0,
             parts: parts(line).into_iter().map(|(text, _)| text).collect(),
             hint: hint(line),
-            is_unfinished: is_unfinished(line),
+            is_unfinished: open_mark(line).is_some(),
         }
     }
 }
@@ -65,16 +68,37 @@ pub(super) fn spans(line: &str) -> Vec<(usize, usize)> {
     spans
 }
 
-/// Whether the last command continues on the next line: it has an open quote, or ends in a backslash.
-pub(super) fn is_unfinished(text: &str) -> bool {
-    let last = words::commands(text.as_bytes()).last().unwrap_or_default();
-    let goes_on =
-        matches!(words::split(last), Err(SplitError::UnclosedQuote { .. } | SplitError::TrailingBackslash { .. }));
-    goes_on && !last.trim_ascii_start().starts_with(b"#")
+/// Returns the open quote or final backslash with which the last command continues on the next line.
+pub(super) fn open_mark(text: &str) -> Option<char> {
+    let last = last_command(text);
+    if last.trim_ascii_start().starts_with('#') {
+        return None;
+    }
+
+    match words::split(last.as_bytes()).err()? {
+        SplitError::UnclosedQuote { quote, .. } => quote.chars().next_back(),
+        SplitError::TrailingBackslash { .. } => Some('\\'),
+        SplitError::UnknownEscape { .. } => None,
+    }
 }
 
-/// Returns where the word at the cursor begins, and what may complete it. `line` ends at the cursor.
-pub(super) fn expected(line: &str) -> (usize, Expected) {
+/// Pasted text may have several commands, which line ends separate.
+fn commands_in(text: &str) -> impl Iterator<Item = &str> {
+    words::commands(text.as_bytes()).filter_map(|command| str::from_utf8(command).ok())
+}
+
+fn last_command(text: &str) -> &str {
+    commands_in(text).last().unwrap_or_default()
+}
+
+/// Returns where the word at the cursor begins, and what may complete it. `text` ends at the cursor.
+pub(super) fn expected(text: &str) -> (usize, Expected) {
+    let last = last_command(text);
+    let (start, expected) = expected_in_command(last);
+    (text.len() - last.len() + start, expected)
+}
+
+fn expected_in_command(line: &str) -> (usize, Expected) {
     let spans = spans(line);
     let start =
         spans.last().filter(|(_, end)| *end == line.len() && !ends_blank(line)).map_or(line.len(), |(at, _)| *at);
@@ -93,8 +117,12 @@ pub(super) fn expected(line: &str) -> (usize, Expected) {
     let place = Place::after(spec, arguments);
     let expected = match place {
         Place::Value(flag) if names_key(flag.value.unwrap_or_default()) => Expected::Key(unquoted(word)),
+        Place::Value(flag) if flag.name == READ.name => begins(vec!["linearizable", "lease", "local"]),
         Place::Value(_) => Expected::Anything,
-        Place::Word(_) if word.starts_with('-') => begins(spec.flags.iter().map(|flag| flag.name).collect()),
+        Place::Word(_) if word.starts_with('-') && !arguments.contains(&"--") => {
+            let own: Vec<_> = spec.flags.iter().map(|flag| flag.name).filter(|name| name.starts_with(word)).collect();
+            begins(if own.is_empty() { vec![READ.name] } else { own })
+        }
         Place::Word(0) if spec.subcommands().next().is_some() => begins(spec.subcommands().collect()),
         Place::Word(0) if names_key(first_word(spec)) => Expected::Key(unquoted(word)),
         Place::Word(_) => Expected::Anything,
@@ -107,7 +135,8 @@ fn command_names() -> impl Iterator<Item = &'static str> {
 }
 
 /// Returns the rest of the command's name, or of its usage, to show after the cursor.
-pub(super) fn hint(line: &str) -> Option<String> {
+pub(super) fn hint(text: &str) -> Option<String> {
+    let line = last_command(text);
     let spans = spans(line);
     let (&(begin, end), rest) = spans.split_first()?;
     let name = line.get(begin..end)?;
@@ -140,8 +169,12 @@ pub(super) fn hint(line: &str) -> Option<String> {
     (!left.is_empty()).then(|| left.join(" "))
 }
 
-/// Splits the whole line into coloured parts.
-pub(super) fn parts(line: &str) -> Vec<(&str, Part)> {
+/// Splits the whole text into coloured parts.
+pub(super) fn parts(text: &str) -> Vec<(&str, Part)> {
+    commands_in(text).map(parts_of_command).collect::<Vec<_>>().join(&("\n", Part::Plain))
+}
+
+fn parts_of_command(line: &str) -> Vec<(&str, Part)> {
     let mut parts = Vec::new();
     let mut at = 0;
     let mut spec = None;
@@ -167,7 +200,7 @@ fn part_of(word: &str, place: usize, spec: Option<&Spec>, is_whole: bool) -> Par
         None if place == 0 && is_whole => Part::Unknown,
         Some(spec) if word.starts_with("--") && word.len() > 2 => {
             let name = word.split('=').next().unwrap_or_default();
-            match spec.flag(name).is_some() {
+            match flag_of(spec, name).is_some() || name == "--help" {
                 true => Part::Flag,
                 false if is_whole => Part::Unknown,
                 false => Part::Plain,
@@ -176,6 +209,10 @@ fn part_of(word: &str, place: usize, spec: Option<&Spec>, is_whole: bool) -> Par
         Some(_) | None if word.starts_with(['\'', '"']) || word.starts_with("$'") => Part::Quoted,
         Some(_) | None => Part::Plain,
     }
+}
+
+fn flag_of(spec: &Spec, spelling: &str) -> Option<&'static FlagSpec> {
+    spec.flag(spelling).or((spelling == READ.name).then_some(&READ))
 }
 
 /// The place of the next word.
@@ -191,7 +228,7 @@ impl Place {
         let mut words = 0;
         let mut arguments = arguments.iter();
         while let Some(argument) = arguments.next() {
-            let flag = spec.flag(argument);
+            let flag = flag_of(spec, argument);
             match flag.filter(|flag| flag.value.is_some()) {
                 Some(flag) => {
                     if arguments.next().is_none() {
@@ -314,6 +351,22 @@ mod tests {
     }
 
     #[test]
+    fn each_pasted_command_is_analysed_on_its_own() {
+        assert_eq!(key("set a 1\nget co"), Some((12, "co".to_owned())));
+        assert_eq!(hint("set a 1\nsta").as_deref(), Some("tus"));
+        assert_eq!(parts("scan\nhash"), [("scan", Part::Command), ("\n", Part::Plain), ("hash", Part::Command)]);
+    }
+
+    #[test]
+    fn read_and_the_end_of_flags_mean_what_they_do_to_the_parser() {
+        assert_eq!(words("get k --rea"), (6, vec!["--read"]));
+        assert_eq!(words("get k --read lo"), (13, vec!["local"]));
+        assert_eq!(key("get --read local co"), Some((17, "co".to_owned())));
+        assert!(parts("get k --read local").contains(&("--read", Part::Flag)));
+        assert_eq!(key("get -- -"), Some((7, "-".to_owned())));
+    }
+
+    #[test]
     fn parts_cover_the_whole_line() {
         let line = "  set k  'a b' --ttl 10s --nonsense x";
         let parts = parts(line);
@@ -330,10 +383,10 @@ mod tests {
     #[test]
     fn an_open_quote_or_final_backslash_continues_the_command() {
         for line in ["txn 'if", "set k \"a", "set k $'a", "set k \\"] {
-            assert!(is_unfinished(line), "{line}");
+            assert!(open_mark(line).is_some(), "{line}");
         }
         for line in ["", "txn 'if'", "set k v", "set k \\\\", "set k $'\\q'", "# don't", "# don't\nget k"] {
-            assert!(!is_unfinished(line), "{line}");
+            assert!(open_mark(line).is_none(), "{line}");
         }
         assert_eq!(spans("a 'b c' d\\ e"), [(0, 1), (2, 7), (8, 12)]);
         assert_eq!(spans(r"set $'a\' b' c"), [(0, 3), (4, 12), (13, 14)], "an escaped quote ends no word");
@@ -342,8 +395,8 @@ mod tests {
     proptest::proptest! {
         /// Whatever is typed, and wherever the cursor is.
         #[test]
-        fn any_line_can_be_analysed(line in "[a-z '\"\\\\$\\-ü\t]{0,24}") {
-            let _ = (expected(&line), hint(&line), is_unfinished(&line));
+        fn any_line_can_be_analysed(line in "[a-z '\"\\\\$\\-ü\t\n#]{0,24}") {
+            let _ = (expected(&line), hint(&line), open_mark(&line));
             let whole: String = parts(&line).into_iter().map(|(text, _)| text).collect();
             proptest::prop_assert_eq!(whole, line);
         }

@@ -4,10 +4,12 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use kv_client::{Client, ClientConfig, ClusterStatus, NodeReport, Options};
+use kv_client::{Client, ClientConfig, NodeReport, Options, Overview};
 
 use super::above::Above;
+use crate::outage::Outage;
 use crate::output::escape::harmless;
+use crate::session::Session;
 
 /// The interval between status requests.
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -26,14 +28,20 @@ pub(super) struct View {
     term: u64,
     /// The reason for its election.
     reason: String,
+    /// The diagnosis, if too few voters respond.
+    lost_majority: Option<String>,
 }
 
 impl View {
-    fn of(status: ClusterStatus) -> Self {
+    fn of(overview: Overview) -> Self {
+        let outage = Outage::of(&overview).filter(|outage| matches!(outage, Outage::NoMajority(_)));
+        let lost_majority = outage.map(|outage| outage.to_string());
+
+        let status = overview.cluster;
         let reason = status.last_change.map(|change| change.reason).unwrap_or_default();
         let leads = |node: &NodeReport| Some(node.id) == status.leader;
         let address = status.nodes.into_iter().find(leads).and_then(|node| node.address);
-        Self { is_reachable: true, leader: status.leader, address, term: status.term, reason }
+        Self { is_reachable: true, leader: status.leader, address, term: status.term, reason, lost_majority }
     }
 
     /// Returns the prompt. `endpoint` is shown if the address of the leader is unknown.
@@ -49,6 +57,10 @@ impl View {
 
     /// Returns the message for a change to `next`, if there is one.
     fn news(&self, next: &Self) -> Option<String> {
+        if let (None, Some(outage)) = (&self.lost_majority, &next.lost_majority) {
+            return Some(format!("-- {outage}"));
+        }
+
         let Self { is_reachable, leader, term, reason, .. } = next;
         if (self.is_reachable, self.leader, self.term) == (*is_reachable, *leader, *term) {
             return None;
@@ -67,12 +79,11 @@ impl View {
 pub(super) struct Observer {
     /// `None` until the first status request has ended.
     view: Arc<Mutex<Option<View>>>,
-    /// The client that executes the commands.
-    session: Client,
+    session: Arc<Session>,
 }
 
 impl Observer {
-    pub(super) fn new(session: Client) -> Self {
+    pub(super) fn new(session: Arc<Session>) -> Self {
         Self { view: Arc::default(), session }
     }
 
@@ -83,7 +94,7 @@ impl Observer {
     /// Returns the current prompt.
     pub(super) fn prompt(&self) -> String {
         match &*self.view() {
-            Some(view) => view.prompt(&self.session.address()),
+            Some(view) => view.prompt(&self.session.client().address()),
             None => format!("(connecting to a node) {PROMPT_END}"),
         }
     }
@@ -100,7 +111,14 @@ impl Observer {
 
     /// Updates the status, and returns the message for a change.
     pub(super) async fn update(&self, client: &Client) -> Option<String> {
-        let next = client.status().await.map_or_else(|_| View { is_reachable: false, ..View::default() }, View::of);
+        let mut overview = client.overview().await;
+        let config = self.session.config();
+        let has_left_endpoints = !config.endpoints.contains(&self.session.client().address().to_string());
+        if overview.is_err() && has_left_endpoints {
+            overview = self.session.survey(config.timeout).await;
+        }
+
+        let next = overview.map_or_else(|_| View { is_reachable: false, ..View::default() }, View::of);
         let previous = self.view().replace(next.clone());
         previous.unwrap_or_default().news(&next)
     }
@@ -134,7 +152,7 @@ mod tests {
     use super::*;
 
     fn led(leader: Option<u64>, term: u64) -> View {
-        View { is_reachable: true, leader, address: None, term, reason: "no leader for 204 ms".to_owned() }
+        View { is_reachable: true, leader, term, reason: "no leader for 204 ms".to_owned(), ..View::default() }
     }
 
     #[test]

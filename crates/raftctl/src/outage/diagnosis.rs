@@ -1,0 +1,154 @@
+//! Why a cluster cannot serve, as a pure function of what its nodes report.
+//!
+//! A node that does not respond to this client may still be in contact with its peers. So silent nodes are blamed only if no
+//! node knows a leader.
+
+use kv_client::{NodeCondition, Overview};
+use kv_store::api::NodeStatus;
+
+/// Why a cluster cannot serve this client.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Outage {
+    /// A new cluster waits for all of its listed nodes.
+    NotFormed(Attendance),
+    /// The only nodes that respond are still waiting to be added.
+    NotJoined { id: u64 },
+    /// Too few voters respond.
+    NoMajority(Attendance),
+    /// Enough voters respond, and yet there is no leader.
+    NoElection(Attendance),
+    /// There is a leader, but no endpoint knows it.
+    CutOff {
+        /// The ID of the first such endpoint.
+        id: u64,
+        role: String,
+        leaderless_ms: Option<u64>,
+        leader: Member,
+    },
+    /// A node knows the cause itself. Its text includes the cure.
+    Trouble { id: u64, text: String },
+}
+
+/// Which voters respond, in a cluster without a leader.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Attendance {
+    pub(crate) responding: usize,
+    pub(crate) silent: Vec<Member>,
+    /// Whether there are other nodes, which do not count.
+    pub(crate) has_others: bool,
+    /// For how long no responding node has known a leader; `None` if they are too old to report it.
+    pub(crate) leaderless_ms: Option<u64>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Member {
+    pub(crate) id: u64,
+    pub(crate) address: Option<String>,
+}
+
+impl Outage {
+    /// Returns `None` if the reports show no cause.
+    pub(crate) fn of(overview: &Overview) -> Option<Self> {
+        match overview.cluster.leader {
+            Some(leader) => Self::cut_off(overview, leader).or_else(|| Self::trouble(overview, leader)),
+            None => Self::without_leader(overview),
+        }
+    }
+
+    fn cut_off(overview: &Overview, leader: u64) -> Option<Self> {
+        let endpoints = || reports(overview).filter(|(_, condition)| condition.is_endpoint);
+        if endpoints().any(|(status, _)| status.leader.is_some()) {
+            return None;
+        }
+
+        let (status, condition) = endpoints().next()?;
+        Some(Self::CutOff {
+            id: status.id,
+            role: status.role.clone(),
+            leaderless_ms: leaderless_ms(condition),
+            leader: Member::of(overview, leader),
+        })
+    }
+
+    fn trouble(overview: &Overview, id: u64) -> Option<Self> {
+        let text = overview.conditions.get(&id)?.trouble.clone()?;
+        Some(Self::Trouble { id, text })
+    }
+
+    fn without_leader(overview: &Overview) -> Option<Self> {
+        // A node that is behind may have an outdated configuration.
+        let (status, condition) =
+            reports(overview).max_by_key(|(status, _)| (status.cluster.is_some(), status.commit_index))?;
+        if status.members.is_empty() {
+            return Some(Self::NotJoined { id: status.id });
+        }
+
+        let sets = voter_sets(status, condition)?;
+        let attendances = sets.iter().map(|voters| Attendance::of(overview, voters));
+        let attendance = attendances.max_by_key(Attendance::shortfall)?;
+
+        if status.cluster.is_none() {
+            return Some(Self::NotFormed(attendance));
+        }
+        if attendance.shortfall() > 0 {
+            return Some(Self::NoMajority(attendance));
+        }
+
+        let corrupt = reports(overview).find(|(status, _)| matches!(&*status.role, "recovering" | "quarantined"));
+        let trouble = corrupt.and_then(|(status, _)| Self::trouble(overview, status.id));
+        Some(trouble.unwrap_or(Self::NoElection(attendance)))
+    }
+}
+
+impl Attendance {
+    fn of(overview: &Overview, voters: &[u64]) -> Self {
+        let responds = |id: &u64| overview.conditions.contains_key(id);
+        Self {
+            responding: voters.iter().filter(|id| responds(id)).count(),
+            silent: voters.iter().filter(|id| !responds(id)).map(|id| Member::of(overview, *id)).collect(),
+            has_others: overview.cluster.nodes.len() > voters.len(),
+            leaderless_ms: overview.conditions.values().filter_map(leaderless_ms).min(),
+        }
+    }
+
+    pub(crate) const fn voters(&self) -> usize {
+        self.responding + self.silent.len()
+    }
+
+    pub(crate) const fn majority(&self) -> usize {
+        self.voters() / 2 + 1
+    }
+
+    /// How many more voters a majority needs.
+    pub(crate) const fn shortfall(&self) -> usize {
+        self.majority().saturating_sub(self.responding)
+    }
+}
+
+impl Member {
+    fn of(overview: &Overview, id: u64) -> Self {
+        let node = overview.cluster.nodes.iter().find(|node| node.id == id);
+        Self { id, address: node.and_then(|node| node.address.clone()) }
+    }
+}
+
+/// The nodes that have responded.
+fn reports(overview: &Overview) -> impl Iterator<Item = (&NodeStatus, &NodeCondition)> {
+    overview.cluster.nodes.iter().filter_map(|node| node.status.as_ref().zip(overview.conditions.get(&node.id)))
+}
+
+fn leaderless_ms(condition: &NodeCondition) -> Option<u64> {
+    condition.leaderless.as_ref().map(|leaderless| leaderless.lasted_ms)
+}
+
+/// The sets of which an election needs a majority each; `None` if the node does not report who votes.
+fn voter_sets(status: &NodeStatus, condition: &NodeCondition) -> Option<Vec<Vec<u64>>> {
+    if let Some(leaderless) = condition.leaderless.as_ref().filter(|leaderless| !leaderless.voter_sets.is_empty()) {
+        return Some(leaderless.voter_sets.clone());
+    }
+
+    // A new cluster has only its list of members, and servers up to 0.1.4 report only the learners.
+    let learners = if status.cluster.is_some() { condition.learners.as_deref()? } else { &[] };
+    let voters: Vec<u64> = status.members.iter().map(|member| member.id).filter(|id| !learners.contains(id)).collect();
+    (!voters.is_empty()).then(|| vec![voters])
+}

@@ -1,0 +1,93 @@
+//! An outage in one line: the cause, since when, and the next step. Addresses and roles are not escaped yet.
+
+use std::fmt::{self, Display, Formatter};
+
+use super::diagnosis::{Attendance, Member, Outage};
+use crate::output::units::uptime;
+
+impl Display for Outage {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let sentence = match self {
+            Self::NotFormed(attendance) => not_formed(attendance),
+            Self::NotJoined { id } => {
+                format!("node {id} has not joined a cluster yet; list a member in --endpoints, and check `member list`")
+            }
+            Self::NoMajority(attendance) => no_majority(attendance),
+            Self::NoElection(attendance) => no_election(attendance),
+            Self::CutOff { id, role, leader, .. } if matches!(role.as_str(), "removed" | "displaced") => {
+                format!("node {id} was {role}, and the leader is {leader}; list the current members in --endpoints")
+            }
+            Self::CutOff { id, leaderless_ms, leader, .. } => format!(
+                "the leader is {leader}, but node {id} has had no contact with it{}; add the leader to --endpoints, and \
+                 check the link between them",
+                duration(*leaderless_ms)
+            ),
+            Self::Trouble { id, text } => format!("node {id} reports that {text}"),
+        };
+        f.write_str(&sentence)
+    }
+}
+
+impl Display for Member {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        match &self.address {
+            Some(address) => write!(f, "node {} ({address})", self.id),
+            None => write!(f, "node {}", self.id),
+        }
+    }
+}
+
+fn not_formed(attendance: &Attendance) -> String {
+    let next_step = if attendance.silent.is_empty() {
+        "check that they reach each other, and have the same --cluster".to_owned()
+    } else {
+        format!("start {}", list(&attendance.silent, "and"))
+    };
+    format!("the cluster has not formed yet: {}, and the first start needs all; {next_step}", count(attendance))
+}
+
+fn no_majority(attendance: &Attendance) -> String {
+    let wanted = match attendance.shortfall() {
+        1 => list(&attendance.silent, "or"),
+        all if all == attendance.silent.len() => list(&attendance.silent, "and"),
+        some => format!("{some} of {}", list(&attendance.silent, "and")),
+    };
+    format!(
+        "{}, but a majority needs {}; no leader{}; start or reconnect {wanted}",
+        count(attendance),
+        attendance.majority(),
+        duration(attendance.leaderless_ms)
+    )
+}
+
+fn no_election(attendance: &Attendance) -> String {
+    format!(
+        "{}, which is a majority, but there has been no leader{}; if that lasts, check the links between the nodes, and \
+         their disks",
+        count(attendance),
+        duration(attendance.leaderless_ms)
+    )
+}
+
+/// `1 of 3 nodes responds`
+fn count(attendance: &Attendance) -> String {
+    let noun = if attendance.has_others { "voters" } else { "nodes" };
+    let verb = if attendance.responding == 1 { "responds" } else { "respond" };
+    format!("{} of {} {noun} {verb}", attendance.responding, attendance.voters())
+}
+
+/// The time is a lower bound, because a node counts only from its own start.
+fn duration(lasted_ms: Option<u64>) -> String {
+    match lasted_ms {
+        Some(lasted_ms @ ..1_000) => format!(" for at least {lasted_ms}ms"),
+        Some(lasted_ms) => format!(" for at least {}", uptime(lasted_ms)),
+        None => String::new(),
+    }
+}
+
+/// `node 1, node 2 or node 3`
+fn list(members: &[Member], conjunction: &str) -> String {
+    let mut names: Vec<String> = members.iter().map(Member::to_string).collect();
+    let last = names.pop().unwrap_or_default();
+    if names.is_empty() { last } else { format!("{} {conjunction} {last}", names.join(", ")) }
+}

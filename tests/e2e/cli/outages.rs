@@ -1,0 +1,103 @@
+//! The errors of `raftctl` during real outages: each says what has happened to the cluster.
+
+use raftd_tests::patience::until;
+use raftd_tests::{Cluster, Ctl};
+use serde_json::Value;
+
+const GET: &[&str] = &["get", "a"];
+
+/// Repeats a command until its message has all `parts`, because the nodes need a moment to notice an outage.
+#[track_caller]
+fn fails_with(ctl: &Ctl, words: &[&str], parts: &[&str]) -> Value {
+    let ctl = ctl.clone().with("--timeout", "1s");
+    let has_parts = |message: &str| parts.iter().all(|part| message.contains(part));
+    until(|| ctl.run(words).json(), |answer| answer["message"].as_str().is_some_and(has_parts))
+}
+
+/// Restarts a node so that its connections to the others go to an address where no node listens.
+fn misdirect(cluster: &mut Cluster, id: u64, peers: &[u64]) {
+    let dial: Vec<String> = peers.iter().map(|peer| format!("{peer}={}", cluster.address(4))).collect();
+    let (address, list) = (cluster.address(id), cluster.list().to_owned());
+
+    let node = cluster.node(id);
+    node.kill();
+    node.set_flags(&["--listen", &address, "--cluster", &list, "--dial", &dial.join(",")]);
+    node.start();
+}
+
+#[test]
+fn a_lost_majority_is_counted_and_the_advice_works() {
+    let mut cluster = Cluster::start(3);
+    cluster.common_hash();
+    cluster.node(1).kill();
+    cluster.node(2).pause();
+
+    let cause = "1 of 3 nodes responds, but a majority needs 2; no leader for at least ";
+    let advice = format!("start or reconnect node 1 ({}) or node 2 ({})", cluster.address(1), cluster.address(2));
+    let backup = cluster.folder().join("backup");
+    for words in [GET, &["backup", backup.to_str().unwrap()], &["health"], &["member", "list"]] {
+        fails_with(&cluster.ctl_of(3), words, &[cause, &advice]);
+    }
+
+    let write = fails_with(&cluster.ctl_of(3), &["set", "a", "1"], &[cause]);
+    assert_eq!(write["error"], "no_leader");
+    assert_eq!(write["maybe_applied"], false);
+    // The node has counted the seconds of the earlier commands.
+    assert!(!write["message"].as_str().unwrap().contains("ms;"), "{write}");
+
+    cluster.node(1).start();
+    cluster.ctl_of(3).with("--timeout", "30s").run(&["set", "a", "1"]).done();
+}
+
+#[test]
+fn a_learner_does_not_count_towards_the_majority() {
+    let mut cluster = Cluster::start(2);
+    cluster.add_joining_node(3).start();
+    fails_with(&cluster.ctl_of(3), GET, &["node 3 has not joined a cluster yet"]);
+    cluster.ctl().run(&["member", "add", &cluster.member(3)]).done();
+    cluster.common_hash();
+
+    cluster.node(1).kill();
+    fails_with(&cluster.ctl(), GET, &["1 of 2 voters responds, but a majority needs 2"]);
+    cluster.node(2).kill();
+    fails_with(&cluster.ctl(), GET, &["0 of 2 voters respond", ") and node 2 ("]);
+}
+
+#[test]
+fn a_new_cluster_needs_more_than_a_majority() {
+    let mut cluster = Cluster::new(3, &[]);
+    cluster.node(1).start();
+    cluster.node(2).start();
+    fails_with(&cluster.ctl_of(1), GET, &["has not formed yet: 2 of 3 nodes respond", "start node 3"]);
+}
+
+#[test]
+fn broken_links_are_told_from_dead_nodes() {
+    let mut cluster = Cluster::start(3);
+    cluster.common_hash();
+    misdirect(&mut cluster, 1, &[3]);
+    misdirect(&mut cluster, 2, &[3]);
+    misdirect(&mut cluster, 3, &[1, 2]);
+    fails_with(&cluster.ctl_of(3), GET, &["the leader is node ", "but node 3 has had no contact with it"]);
+
+    cluster.node(1).kill();
+    fails_with(&cluster.ctl_of(3), GET, &["2 of 3 nodes respond, which is a majority", "check the links"]);
+}
+
+#[test]
+fn a_dead_endpoint_says_nothing_about_the_other_nodes() {
+    let mut cluster = Cluster::start(3);
+    let ctl = cluster.ctl_of(1);
+    cluster.node(1).kill();
+    assert_eq!(fails_with(&ctl, GET, &["--endpoints names no other node"])["error"], "unavailable");
+}
+
+/// With a short timeout `raftctl` makes no diagnosis, so these are the words that every client gets.
+#[test]
+fn a_node_names_its_own_trouble() {
+    let mut cluster = Cluster::start(2);
+    cluster.node(1).kill();
+
+    let ctl = cluster.ctl_of(2).with("--timeout", "400ms");
+    until(|| ctl.run(GET).text(), |answer| answer.contains("no leader is known; check that a majority of the voters"));
+}
