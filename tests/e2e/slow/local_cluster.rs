@@ -24,6 +24,8 @@ pub(crate) struct Local {
 /// `cargo xtask cluster up` in the foreground.
 pub(crate) struct Front {
     process: Process,
+    /// What it has printed at its start.
+    greeting: String,
     _stdout: BufReader<ChildStdout>,
     pub(crate) servers: Vec<Server>,
 }
@@ -96,7 +98,7 @@ impl Local {
             let length = stdout.read_line(&mut all).expect("xtask prints UTF-8");
             assert!(length > 0, "the cluster did not start: {all}");
         }
-        Front { process, _stdout: stdout, servers: servers(&all) }
+        Front { process, _stdout: stdout, servers: servers(&all), greeting: all }
     }
 }
 
@@ -272,6 +274,16 @@ fn another_terminal_controls_the_cluster() {
     }
     assert_eq!(front.wait(), Some(0), "the front ends with its cluster");
     assert!(local.rejected(&["up", "-n", "5"]).contains("3 nodes"));
+}
+
+#[test]
+fn without_a_terminal_the_cluster_stays_and_says_how_to_send_commands() {
+    let local = Local::new("piped");
+    let front = local.up();
+
+    let example = front.greeting.lines().skip_while(|line| !line.contains("the input is ignored")).nth(1).unwrap();
+    let output = Command::new("sh").args(["-c", example]).output().unwrap();
+    assert_eq!(String::from_utf8_lossy(&output.stdout), "set, revision 1\n1\n", "{output:?}");
 }
 
 #[test]

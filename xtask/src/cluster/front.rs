@@ -1,5 +1,6 @@
 //! `cargo xtask cluster up`: the process that the user sees. It holds the lifeline.
 
+use std::ffi::OsStr;
 use std::fs::{self, File};
 use std::io::{IsTerminal, Write, stdin, stdout};
 use std::os::unix::process::CommandExt;
@@ -66,6 +67,7 @@ pub(crate) async fn up(folder: &Folder, options: &UpOptions) -> Result<ExitCode>
         );
         repl(folder, &report, terminated, events).await?;
     } else {
+        print(&how_to_send_commands(&report));
         print("SIGINT or SIGTERM stops the nodes and keeps their data\n");
         let report_end = |event: Event| print(&format!("node {} ended: {}\n", event.id, event.how));
         tokio::select! {
@@ -77,6 +79,23 @@ pub(crate) async fn up(folder: &Folder, options: &UpOptions) -> Result<ExitCode>
     print("stopping\n");
     drop(supervisor);
     Ok(ExitCode::SUCCESS)
+}
+
+/// Scripts rely on a cluster that outlasts its input, so that input cannot be a script for `raftctl`.
+fn how_to_send_commands(report: &Report) -> String {
+    let raftctl = view::raftctl(report);
+    let words: Vec<String> = std::iter::once(raftctl.get_program()).chain(raftctl.get_args()).map(shell_word).collect();
+    format!(
+        "standard input is not a terminal, so there is no prompt and the input is ignored; send commands to raftctl:\n  \
+         printf 'set a 1\\nget a\\n' | {}\n",
+        words.join(" ")
+    )
+}
+
+fn shell_word(word: &OsStr) -> String {
+    let word = word.to_string_lossy();
+    let is_plain = word.chars().all(|character| character.is_alphanumeric() || "_-./:,".contains(character));
+    if is_plain { word.into_owned() } else { format!("'{}'", word.replace('\'', r"'\''")) }
 }
 
 /// Completes at SIGTERM, or at SIGHUP when the terminal is closed.
