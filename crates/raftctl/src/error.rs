@@ -102,6 +102,8 @@ pub(crate) struct CommandError {
     pub(crate) kind: FailureKind,
     /// Overrides `kind`, which cannot get a variant for this because programs match it exhaustively.
     pub(crate) is_denied: bool,
+    /// Whether the user has stopped the command. Only the text form says so: programs know `kind` and its exit code.
+    pub(crate) is_cancelled: bool,
     /// What happened and what to do.
     pub(crate) message: String,
     /// The part of `message` that the diagnosis of an outage may replace.
@@ -122,6 +124,7 @@ impl CommandError {
             writes: false,
             kind,
             is_denied: false,
+            is_cancelled: false,
             message: message.into(),
             symptom: None,
             maybe_applied: false,
@@ -132,6 +135,11 @@ impl CommandError {
 
     pub(crate) fn usage(message: impl Into<String>) -> Self {
         Self::new(FailureKind::Usage, message)
+    }
+
+    /// Marks it as the user's own decision.
+    pub(crate) fn cancelled(self) -> Self {
+        Self { is_cancelled: true, ..self }
     }
 
     /// Creates the error for a standard output that cannot be written.

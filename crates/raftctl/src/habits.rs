@@ -6,6 +6,9 @@ use crate::words::printable;
 /// Lower-case words, and the hint for them.
 type Hints = &'static [(&'static [&'static str], &'static str)];
 
+pub(crate) const BARE_JSON: &str =
+    r#"the double quotes are removed, as in a shell; to keep them, put JSON in single quotes: '{"a":1}'"#;
+
 const SET_WITH_TTL: &str = "`set KEY VALUE --ttl 10s` sets a key that expires";
 const SET_IF_ABSENT: &str = "`set KEY VALUE --if-absent` sets only a new key";
 const GET_SEVERAL: &str = "`scan PREFIX` and `txn 'then get a; get b'` read several keys";
@@ -95,6 +98,9 @@ pub(crate) fn for_surplus(command: &str, words: &[Vec<u8>]) -> Option<&'static s
     }
     if words.iter().any(|word| word.ends_with(b";") || word == b"&&") {
         return Some("write one command per line, without a semicolon");
+    }
+    if words.iter().skip(1).any(|word| matches!(word.first(), Some(b'{' | b'['))) {
+        return Some(r#"put JSON in single quotes: '{"a": 1}'"#);
     }
 
     match command {

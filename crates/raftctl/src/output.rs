@@ -206,7 +206,8 @@ fn error_text(error: &CommandError, has_colour: bool) -> String {
         (Some(_), Some(oldest)) => format!("\nthe watch can only resume after a gap, with --from {oldest}"),
         (None, _) => String::new(),
     };
-    format!("{red}{}:{plain} {}{doubt}{advice}", error.name(), harmless(&error.message))
+    let name = if error.is_cancelled { "cancelled" } else { error.name() };
+    format!("{red}{name}:{plain} {}{doubt}{advice}", harmless(&error.message))
 }
 
 #[cfg(test)]

@@ -208,7 +208,7 @@ pub(crate) struct Invocation {
     /// The consistency of its reads, if that is not the session's.
     pub(crate) reads: Option<Consistency>,
     /// What the user should know about how the line was read.
-    pub(crate) note: Option<&'static str>,
+    pub(crate) note: Option<String>,
 }
 
 impl Invocation {

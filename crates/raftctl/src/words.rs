@@ -18,7 +18,7 @@ use crate::output::escape::controls_terminal;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SplitError {
     /// A quote is not closed.
-    #[error("the {quote} at column {column} is not closed; close it, or write \\{quote} for a literal one")]
+    #[error("the {quote} at column {column} is not closed; close it, or {}", literal_advice(quote))]
     UnclosedQuote {
         /// `'`, `"` or `$'`.
         quote: &'static str,
@@ -41,6 +41,11 @@ pub enum SplitError {
         /// The escape, made printable.
         escape: String,
     },
+}
+
+/// Says how to write `quote` as part of a word. A backslash would not do inside single quotes.
+pub(crate) fn literal_advice(quote: &str) -> &'static str {
+    if quote == "\"" { r#"write \" for a literal one"# } else { r#"put an apostrophe in double quotes: "it's""# }
 }
 
 /// The position in a line, never past its end.

@@ -1,6 +1,7 @@
 //! The REPL on a terminal: Tab, Ctrl-C, and events that appear above the line.
 
 mod keys;
+mod pastes;
 
 use std::process::Command;
 use std::time::Duration;
@@ -121,7 +122,7 @@ fn ctrl_c_cancels_the_command_not_the_repl() {
     // The line editor has released the terminal (it ends bracketed paste), so the command is running.
     sees(&mut terminal, "\u{1b}[?2004l");
     terminal.send(ControlCode::EndOfText).unwrap();
-    sees(&mut terminal, "interrupted");
+    sees(&mut terminal, "cancelled: interrupted");
     sees(&mut terminal, PROMPT);
     for id in [1, 2, 3] {
         cluster.node(id).resume();
@@ -175,8 +176,8 @@ fn a_watch_that_ends_says_so_and_where_to_resume() {
     cluster.ctl().run(&["set", "a", "1"]).done();
     sees(&mut terminal, "ended: watch a --count 1");
     cluster.kill_all();
-    sees(&mut terminal, "ended: watch b");
-    sees(&mut terminal, "resume the watch with --from ");
+    sees(&mut terminal, "-- ended: watch b\r");
+    sees(&mut terminal, "-- resume the watch with --from ");
 }
 
 #[test]
@@ -205,7 +206,7 @@ fn asks_before_an_empty_prefix_deletes_every_key() {
     answers(&mut terminal, "set a 1", "set, revision 1");
     enter(&mut terminal, "del --prefix ''");
     sees(&mut terminal, "Delete all keys? [y/N]");
-    answers(&mut terminal, "", "nothing was deleted");
+    answers(&mut terminal, "", "cancelled: nothing was deleted");
     enter(&mut terminal, "del --prefix ''");
     sees(&mut terminal, "Delete all keys? [y/N]");
     answers(&mut terminal, "y", "deleted 1, revision 2");
@@ -359,6 +360,7 @@ fn habits_of_other_tools_work_or_get_a_hint() {
         ("count user:*", "`count --prefix user:`"),
         ("del *", "`del --all`"),
         ("get user:1;", "the semicolon is part of the last argument"),
+        ("set k -", "`set KEY -- -`"),
         ("incr user:1 -2", "-3"),
     ] {
         answers(&mut terminal, line, answer);

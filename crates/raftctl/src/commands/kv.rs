@@ -217,8 +217,8 @@ pub(super) fn found_fields(key: &[u8], found: Option<&Value>) -> Json {
 
 // --- set and touch ---------------------------------------------------------------------------------------------------
 
-pub(crate) const STANDARD_INPUT_RUNS_ALONE: &str =
-    "`set KEY -` reads standard input, which carries the commands here; run `raftctl set KEY -` on its own";
+pub(crate) const STANDARD_INPUT_RUNS_ALONE: &str = "`set KEY -` reads standard input, which carries the commands here; \
+    run `raftctl set KEY -` on its own, or write `set KEY -- -` to store a dash";
 
 /// The source of the value of a `set`.
 #[derive(Clone, Debug, PartialEq, Eq)]

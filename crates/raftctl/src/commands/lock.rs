@@ -28,7 +28,7 @@ const GRACE_SHARE: u32 = 5;
 pub(super) const COMMANDS: &[Spec] = &[Spec {
     name: "lock",
     usage: "NAME [--ttl TIME] [--wait TIME] -- COMMAND [ARGUMENT..]",
-    summary: "run a command under a lock, and stop it if the lock is lost",
+    summary: "run a command under a lock, and stop it if the lock is lost (not in the REPL)",
     words: (1, usize::MAX),
     flags: &[
         FlagSpec::valued("--ttl", "TIME", "how long the lock outlasts a holder that is cut off (default 10s)"),

@@ -42,7 +42,7 @@ use crate::words::printable;
 pub(super) const COMMANDS: &[Spec] = &[Spec {
     name: "top",
     usage: "[--interval TIME] [--count N]",
-    summary: "show the nodes' roles, logs, rates, latencies and sizes, live",
+    summary: "show the nodes' roles, logs, rates, latencies and sizes, live (not in the REPL)",
     flags: &[
         FlagSpec::valued("--interval", "TIME", "time between updates, 500ms to 1h (default 1s)"),
         FlagSpec::valued("--count", "N", "print N reports instead of a live screen"),

@@ -38,14 +38,36 @@ impl Failure {
     }
 
     pub(super) fn of(error: CommandError) -> Self {
-        let CommandError { op, writes, kind, is_denied: _, message, symptom: _, maybe_applied, oldest, resume } = error;
+        let CommandError {
+            op,
+            writes,
+            kind,
+            is_denied: _,
+            is_cancelled: _,
+            message,
+            symptom: _,
+            maybe_applied,
+            oldest,
+            resume,
+        } = error;
         Self { op, kind, message, maybe_applied: writes.then_some(maybe_applied), oldest, resume }
     }
 
     pub(super) fn into_error(self) -> CommandError {
         let Self { op, kind, message, maybe_applied, oldest, resume } = self;
         let (writes, maybe_applied) = (maybe_applied.is_some(), maybe_applied == Some(true));
-        CommandError { op, writes, kind, is_denied: false, message, symptom: None, maybe_applied, oldest, resume }
+        CommandError {
+            op,
+            writes,
+            kind,
+            is_denied: false,
+            is_cancelled: false,
+            message,
+            symptom: None,
+            maybe_applied,
+            oldest,
+            resume,
+        }
     }
 }
 

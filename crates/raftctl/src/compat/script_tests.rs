@@ -91,6 +91,22 @@ fn lines_end_in_lf_crlf_or_nothing() {
     assert_eq!(answers(b"", false), (vec![], Exit::DONE));
 }
 
+#[test]
+fn lines_that_end_in_cr_alone_are_rejected() {
+    for script in
+        ["# it's old\rset a 1\r", "\r# old\r\rsett a 1\n", "set a 1\rget a\r", "set a 1\rscan", "set a 1\r#end"]
+    {
+        let (lines, exit) = answers(script.as_bytes(), false);
+        assert_eq!((lines.len(), exit), (1, Exit::USAGE), "{script:?}");
+        assert!(lines[0].contains("CR alone"), "{lines:?}");
+    }
+
+    for (value, stored) in [("'1\rget a'", r"1\rget a"), ("1\r2", r"1\r2")] {
+        let (lines, _) = answers(format!("# a\r# b\r\r\nset a {value}\nget a\r").as_bytes(), false);
+        assert_eq!(lines, [SET.to_owned(), got(stored)]);
+    }
+}
+
 /// As editors on Windows save it.
 #[test]
 fn a_byte_order_mark_is_skipped_and_utf_16_is_rejected() {

@@ -20,8 +20,8 @@ pub(crate) fn run<S>(
     let agrees = |shell: &mut S, question: &str| {
         matches!(&*ask(shell, question).unwrap_or_default().trim().to_lowercase(), "y" | "yes")
     };
-    let refusal = |message| Ok(Err(invocation.spec.blame(CommandError::usage(message))));
-    if let Some(note) = invocation.note {
+    let refusal = |message| Ok(Err(invocation.spec.blame(CommandError::usage(message).cancelled())));
+    if let Some(note) = &invocation.note {
         // The command does not depend on its note.
         let _ = writeln!(io::stderr(), "note: {note}");
     }

@@ -286,6 +286,7 @@ pub(crate) mod tests {
             ("hget a b", "a Redis client"),
             ("set a 1 EX 10", "`set KEY VALUE --ttl 10s`"),
             ("set a 1 nx", "`set KEY VALUE --if-absent`"),
+            (r#"set j {"a": 1}"#, "put JSON in single quotes"),
             ("del a b", "delete several keys"),
             ("scan 0 match a*", "no cursor"),
             ("BEGIN;", "one transaction"),

@@ -19,6 +19,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use kv_client::Leadership;
+use raftd_syntax::units::shorten;
 use tokio::runtime::Runtime;
 use tokio::task::JoinSet;
 
@@ -29,6 +30,7 @@ use self::interrupts::Interrupts;
 use self::keys::LiveKeys;
 pub use self::line::Typed;
 use self::observer::Observer;
+use self::surprises::Surprise;
 use super::{caution, script};
 use crate::commands::range::careful::CarefulDelete;
 use crate::commands::repl::{Clear, ShellCommand};
@@ -74,6 +76,14 @@ pub fn run<Out: Write + Send, Notes: Write + Send>(
     }
 }
 
+/// How a command has ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Ending {
+    Done,
+    Failed,
+    Exit,
+}
+
 /// The state of the REPL.
 struct Repl<'a> {
     runtime: &'a Runtime,
@@ -81,6 +91,8 @@ struct Repl<'a> {
     input: Input,
     observer: Observer,
     form: output::Form,
+    /// Whether pasted commands continue after a failure.
+    keep_going: bool,
     is_timing: bool,
     watches: JoinSet<()>,
 }
@@ -98,59 +110,80 @@ impl<'a> Repl<'a> {
         if let Some(client) = status_client {
             // Until there is an answer, the prompt shows that it is connecting.
             let _ = runtime.block_on(async { tokio::time::timeout(FIRST_STATUS, observer.update(&client)).await });
-            runtime.spawn(observer.clone().watch(client, input.above.clone()));
+            runtime.spawn(observer.clone().watch(client, input.above.as_ref().map(Above::for_notices)));
         }
-        Ok(Self { runtime, session, input, observer, form: flags.output, is_timing: false, watches: JoinSet::new() })
+        Ok(Self {
+            runtime,
+            session,
+            input,
+            observer,
+            form: flags.output,
+            keep_going: flags.keep_going,
+            is_timing: false,
+            watches: JoinSet::new(),
+        })
     }
 
-    /// Executes the commands of typed or pasted `text`, until Ctrl-C. Breaks after `exit`.
+    /// Executes the commands of typed or pasted `text`, until Ctrl-C or, as in a script, a failure. Breaks after `exit`.
     fn run_commands<Out: Write + Send, Notes: Write + Send>(
         &mut self,
         text: &str,
         output: &mut Output<Out, Notes>,
     ) -> io::Result<ControlFlow<()>> {
+        let is_command = |command: &&[u8]| !matches!(parse(command), Ok(None));
+        let is_block = words::commands(text.as_bytes()).filter(is_command).nth(1).is_some();
+
         let mut commands = words::commands(text.as_bytes());
+        let mut line_number = 1;
         for command in commands.by_ref() {
-            if self.run_command(command, output)?.is_break() {
+            let ending = self.run_command(command, output)?;
+            if ending == Ending::Exit {
                 return Ok(ControlFlow::Break(()));
             }
             if self.input.interrupts.has_arrived() {
                 self.input.discard_typed_ahead();
                 break;
             }
+            if ending == Ending::Failed && is_block {
+                eprintln!("line {line_number} failed: {}", beginning(command));
+                if !self.keep_going {
+                    break;
+                }
+            }
+            line_number += command.split(|byte| *byte == b'\n').count();
         }
 
-        let cancelled = commands.filter(|command| !matches!(parse(command), Ok(None))).count();
+        let cancelled = commands.filter(is_command).count();
         if cancelled > 0 {
             eprintln!("cancelled the rest of the input: {}", counted(cancelled as u64, "command"));
         }
         Ok(ControlFlow::Continue(()))
     }
 
-    /// Executes `command` and prints its answer. Breaks after `exit`.
+    /// Executes `command` and prints its answer.
     fn run_command<Out: Write + Send, Notes: Write + Send>(
         &mut self,
         command: &[u8],
         output: &mut Output<Out, Notes>,
-    ) -> io::Result<ControlFlow<()>> {
-        if let Some(result) = extra::run(command) {
-            result.or_else(|error| output.write_error(&error).map(drop))?;
-            return Ok(ControlFlow::Continue(()));
+    ) -> io::Result<Ending> {
+        let parsed = match extra::run(command) {
+            Some(result) => result.map(|()| None),
+            None => parse(command),
+        };
+        let invocation = match parsed {
+            Ok(Some(invocation)) => invocation,
+            Ok(None) => return Ok(Ending::Done),
+            Err(error) => return output.write_error(&error).map(|_| Ending::Failed),
+        };
+
+        match invocation.downcast() {
+            Some(ShellCommand::Exit) => return Ok(Ending::Exit),
+            Some(ShellCommand::Timing { on }) => self.is_timing = *on,
+            Some(ShellCommand::Unwatch) => self.end_watches(),
+            None if invocation.downcast::<Clear>().is_some() => self.input.clear_screen()?,
+            None => return self.execute(invocation, command, output),
         }
-        match parse(command) {
-            Ok(None) => {}
-            Ok(Some(invocation)) => match invocation.downcast() {
-                Some(ShellCommand::Exit) => return Ok(ControlFlow::Break(())),
-                Some(ShellCommand::Timing { on }) => self.is_timing = *on,
-                Some(ShellCommand::Unwatch) => self.end_watches(),
-                None if invocation.downcast::<Clear>().is_some() => self.input.clear_screen()?,
-                None => self.execute(invocation, command, output)?,
-            },
-            Err(error) => {
-                output.write_error(&error)?;
-            }
-        }
-        Ok(ControlFlow::Continue(()))
+        Ok(Ending::Done)
     }
 
     /// Runs a command, or starts it in the background, and prints its result.
@@ -159,10 +192,10 @@ impl<'a> Repl<'a> {
         invocation: Invocation,
         typed: &[u8],
         output: &mut Output<Out, Notes>,
-    ) -> io::Result<()> {
+    ) -> io::Result<Ending> {
         let started = Instant::now();
         let outcome = match self.input.above.clone() {
-            Some(above) if invocation.mode() == Mode::Stream => self.start_watch(invocation, typed, above),
+            Some(above) if invocation.mode() == Mode::Stream => self.start_watch(invocation, typed, &above),
             Some(_) | None => self.run_until_interrupted(&invocation, output)?,
         };
         // The next prompt should show a new leader without waiting for the observer.
@@ -173,7 +206,7 @@ impl<'a> Repl<'a> {
         if self.is_timing {
             eprintln!("({:.1} ms)", started.elapsed().as_secs_f64() * 1e3);
         }
-        Ok(())
+        Ok(if outcome.is_ok() { Ending::Done } else { Ending::Failed })
     }
 
     /// Runs a command until it is done or Ctrl-C is pressed.
@@ -197,42 +230,36 @@ impl<'a> Repl<'a> {
     }
 
     /// Starts a watch in the background.
-    fn start_watch(&mut self, invocation: Invocation, typed: &[u8], above: Above) -> Outcome {
+    fn start_watch(&mut self, invocation: Invocation, typed: &[u8], above: &Above) -> Outcome {
         self.remove_finished_watches();
         if self.watches.len() >= MAX_WATCHES {
             let message = format!("{MAX_WATCHES} watches are already running; `unwatch` ends them");
             return Err(invocation.spec.blame(CommandError::new(FailureKind::Overloaded, message)));
         }
-        let terminal = Terminal { out: io::stdout().is_terminal(), colour: output::wants_colour() };
-        // By the time it ends, other commands and watches have written to the terminal.
-        let (notes, name) = (above.clone(), harmless(String::from_utf8_lossy(typed).trim()));
-        let announce_end = move || notes.print_line(&format!("ended: {name}"));
-        // Events go to standard output; on a terminal they appear above the line.
-        if terminal.out {
-            self.follow(invocation, Output::new(self.form, terminal, above.clone(), above), announce_end);
-        } else {
-            let out = io::BufWriter::new(io::stdout());
-            self.follow(invocation, Output::new(self.form, terminal, out, above), announce_end);
-        }
-        Ok(Box::new(Finished))
-    }
 
-    fn follow(
-        &mut self,
-        invocation: Invocation,
-        mut output: Output<impl Write + Send + 'static, impl Write + Send + 'static>,
-        announce_end: impl FnOnce() + Send + 'static,
-    ) {
+        // Events go to standard output; on a terminal they appear above the line.
+        let terminal = Terminal { out: io::stdout().is_terminal(), colour: output::wants_colour() };
+        let out = || -> Box<dyn Write + Send> {
+            if terminal.out { Box::new(above.clone()) } else { Box::new(io::BufWriter::new(io::stdout())) }
+        };
+        let mut output = Output::new(self.form, terminal, out(), above.clone());
+
+        // By the time it ends, other commands and watches have written to the terminal.
+        let name = harmless(String::from_utf8_lossy(typed).trim());
+        let notices = above.for_notices();
+        let mut final_output = Output::new(self.form, terminal, out(), notices.clone());
+
         let session = Arc::clone(&self.session);
         let watch = async move {
             // An event that cannot be printed ends the watch.
             let end = invocation.run(&session, &mut output).await;
-            announce_end();
+            notices.print_line(&format!("ended: {name}"));
             if let Ok(end) = end {
-                let _ = output.write_outcome(&end);
+                let _ = final_output.write_outcome(&end);
             }
         };
         self.watches.spawn_on(watch, self.runtime.handle());
+        Ok(Box::new(Finished))
     }
 
     fn remove_finished_watches(&mut self) {
@@ -257,8 +284,18 @@ fn parse(command: &[u8]) -> Result<Option<Invocation>, CommandError> {
     let Some(invocation) = script::parse_any_line(command)? else { return Ok(None) };
 
     let invocation = script::check_fits_session(raw::adapt(invocation))?;
-    let note = invocation.note.or_else(|| surprises::note(&String::from_utf8_lossy(command)));
-    Ok(Some(Invocation { note, ..invocation }))
+    match Surprise::find(&String::from_utf8_lossy(command)) {
+        // A note would come too late for the value that is overwritten.
+        Some(surprise) if surprise.loses_text() && invocation.spec.writes => {
+            Err(invocation.spec.blame(CommandError::usage(format!("nothing was written: {surprise}"))))
+        }
+        surprise => Ok(Some(Invocation { note: surprise.as_ref().map(Surprise::to_string), ..invocation })),
+    }
+}
+
+/// Returns enough of `command` to recognize it.
+fn beginning(command: &[u8]) -> String {
+    shorten(String::from_utf8_lossy(command).trim())
 }
 
 /// Waits for the Ctrl-C that cancels a command.
@@ -277,5 +314,5 @@ fn interrupted(invocation: &Invocation) -> Outcome {
         return Ok(Box::new(Finished));
     }
     let error = CommandError { maybe_applied: true, ..CommandError::new(FailureKind::Timeout, "interrupted") };
-    Err(invocation.spec.blame(error))
+    Err(invocation.spec.blame(error.cancelled()))
 }

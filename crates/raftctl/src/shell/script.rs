@@ -8,17 +8,14 @@ use std::io::{self, BufRead, Read as _, Write};
 use super::parser::{self, Origin};
 use crate::error::{CommandError, Exit, FailureKind};
 use crate::output::{Outcome, Output};
-use crate::spec::Invocation;
-use crate::{commands, words};
+use crate::spec::{Invocation, Spec};
+use crate::{commands, habits, words};
 
 /// The longest line, without its end: enough for the largest value with quoting.
 pub const MAX_LINE_BYTES: usize = 3 << 20;
 
 /// The bytes kept of a line that is too long.
 const BEGINNING_BYTES: usize = 64;
-
-const QUOTES_DROPPED: &str =
-    r#"the double quotes are removed, as in a shell; to keep them, put JSON in single quotes: '{"a":1}'"#;
 
 /// A line of the script.
 #[derive(Debug, PartialEq, Eq)]
@@ -89,12 +86,32 @@ fn without_mark(line: Option<Line>) -> io::Result<Option<Line>> {
 /// Parses a line of the script.
 fn read(line: Line) -> Result<Option<Invocation>, CommandError> {
     match line {
+        Line::Whole(line) if hides_commands(&line) => {
+            let message = r"lines end in CR alone; convert the script with `tr '\r' '\n'`, or write $'\r' in a value";
+            Err(refusal(&line, FailureKind::Usage, message.to_owned()))
+        }
         Line::Whole(line) => parse_line(&line),
         Line::TooLong { beginning } => {
             let message = format!("the line is longer than {MAX_LINE_BYTES} bytes");
             Err(refusal(&beginning, FailureKind::TooLarge, message))
         }
     }
+}
+
+/// Whether `line` is several lines that end in CR, so that commands would become part of a comment or an argument. Any other CR
+/// is an ordinary byte, as in a shell.
+fn hides_commands(line: &[u8]) -> bool {
+    let line = line.trim_ascii();
+    if !line.contains(&b'\r') {
+        return false;
+    }
+    if line.starts_with(b"#") {
+        return line.split(|byte| *byte == b'\r').any(|part| !matches!(part.trim_ascii(), [] | [b'#', ..]));
+    }
+
+    let Ok((_, end)) = words::word_at(line, 0, |byte| byte == b'\r') else { return false };
+    let rest = line.get(end..).unwrap_or_default().trim_ascii_start();
+    rest.starts_with(b"#") || command_of(rest).is_some()
 }
 
 /// Parses a line of a script or the REPL; `None` if it is blank or a comment.
@@ -122,14 +139,17 @@ pub(super) fn parse_any_line(line: &[u8]) -> Result<Option<Invocation>, CommandE
         Err(error) => return Err(refusal(line, FailureKind::Usage, error.to_string())),
     };
     let invocation = parser::parse(&words, Origin::Session)?;
-    Ok(Some(Invocation { note: words::has_bare_json(line).then_some(QUOTES_DROPPED), ..invocation }))
+    Ok(Some(Invocation { note: words::has_bare_json(line).then(|| habits::BARE_JSON.to_owned()), ..invocation }))
 }
 
 /// The error of a line that cannot be split into words. Its first word names the command.
 fn refusal(line: &[u8], kind: FailureKind, message: String) -> CommandError {
-    let name = line.trim_ascii_start().split(|byte| byte.is_ascii_whitespace()).next().unwrap_or_default();
-    let spec = std::str::from_utf8(name).ok().and_then(commands::find);
-    CommandError { kind, ..parser::usage(spec, message) }
+    CommandError { kind, ..parser::usage(command_of(line), message) }
+}
+
+fn command_of(line: &[u8]) -> Option<&'static Spec> {
+    let name = line.trim_ascii_start().split(|byte| byte.is_ascii_whitespace()).next()?;
+    commands::find(str::from_utf8(name).ok()?)
 }
 
 /// Reads the next line without its end; `None` at the end of the input.

@@ -25,6 +25,7 @@ fn the_editing_keys_do_what_they_do_in_a_shell() {
         ("get xxe\x1bb\x04\x1b[3~", "e"), // Alt-B, Ctrl-D, Delete
         ("\x1b[Af", "ef"),                // Up
         ("\x12dd", "dd"),                 // Ctrl-R
+        ("\x12\x04get h", "h"),           // Ctrl-D ends only the search
         ("ge\x1b[C \x1b[Cg", "g"),        // Right accepts a name, but no placeholders
     ] {
         answers(&mut terminal, keys, &format!("not found: {key}\r\n"));
@@ -49,6 +50,7 @@ fn an_open_quote_says_so_and_can_be_left() {
         for line in ["set name O'Brien", "help", "exit"] {
             enter(&mut terminal, line);
             sees(&mut terminal, "a ' quote is open; close it, or press Ctrl-C");
+            sees(&mut terminal, r#""it's""#);
             sees(&mut terminal, "'...> ");
         }
         terminal.send(way_out).unwrap();

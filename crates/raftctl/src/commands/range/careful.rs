@@ -20,7 +20,7 @@ impl CarefulDelete {
     /// What the REPL runs instead of `invocation`, if that deletes a range.
     pub(crate) fn instead_of(invocation: &Invocation) -> Option<Invocation> {
         let delete = invocation.downcast::<Delete>().filter(|delete| !matches!(delete.keys, Keys::Key(_)))?;
-        Some(Invocation { command: Box::new(Self(delete.clone())), ..*invocation })
+        Some(Invocation { command: Box::new(Self(delete.clone())), note: invocation.note.clone(), ..*invocation })
     }
 
     /// Returns the limit of the history if the keys exceed it. No value is transferred, and no key beyond that limit.

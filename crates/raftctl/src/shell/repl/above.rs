@@ -11,22 +11,30 @@ pub(super) struct Above {
     printer: Arc<Mutex<dyn ExternalPrinter + Send>>,
     /// Written, but not yet printed: a flush prints it in one piece.
     unflushed: Vec<u8>,
+    /// Printed before each line.
+    mark: &'static str,
 }
 
 impl Above {
     pub(super) fn new(printer: impl ExternalPrinter + Send + 'static) -> Self {
-        Self { printer: Arc::new(Mutex::new(printer)), unflushed: Vec::new() }
+        Self { printer: Arc::new(Mutex::new(printer)), unflushed: Vec::new(), mark: "" }
+    }
+
+    /// The same terminal for notices. Their mark tells them from the answer to the running command.
+    pub(super) fn for_notices(&self) -> Self {
+        Self { mark: "-- ", ..self.clone() }
     }
 
     /// Prints one line.
     pub(super) fn print_line(&self, line: &str) {
         // This fails only once the terminal is closed.
-        let _ = self.print(format!("{line}\n"));
+        let _ = self.print(&format!("{line}\n"));
     }
 
     /// Blocks until the editor prints `text`, which it does not do while it completes a line. Completion needs this runtime, so
     /// the other tasks of the thread must continue.
-    fn print(&self, text: String) -> io::Result<()> {
+    fn print(&self, text: &str) -> io::Result<()> {
+        let text = text.split_inclusive('\n').flat_map(|line| [self.mark, line]).collect();
         tokio::task::block_in_place(|| {
             let mut printer = self.printer.lock().unwrap_or_else(PoisonError::into_inner);
             printer.print(text).map_err(io::Error::other)
@@ -45,6 +53,6 @@ impl Write for Above {
         if text.is_empty() {
             return Ok(());
         }
-        self.print(String::from_utf8_lossy(&text).into_owned())
+        self.print(&String::from_utf8_lossy(&text))
     }
 }

@@ -1,6 +1,8 @@
 //! The hooks of the line editor.
 
 use std::borrow::Cow;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use rustix::process::{Signal, getpid, kill_process};
 use rustyline::completion::{Completer, Pair};
@@ -30,11 +32,13 @@ pub(super) struct EditorHooks {
     observer: Observer,
     has_colour: bool,
     pub(super) purpose: Purpose,
+    /// Whether the editor shows the prompt of Ctrl-R, which is its only sign of a search.
+    pub(super) is_searching: Arc<AtomicBool>,
 }
 
 impl EditorHooks {
-    pub(super) const fn new(keys: LiveKeys, observer: Observer, has_colour: bool) -> Self {
-        Self { keys, observer, has_colour, purpose: Purpose::Command }
+    pub(super) fn new(keys: LiveKeys, observer: Observer, has_colour: bool) -> Self {
+        Self { keys, observer, has_colour, purpose: Purpose::Command, is_searching: Arc::default() }
     }
 }
 
@@ -120,6 +124,8 @@ impl Highlighter for EditorHooks {
 
     /// Replaces the prompt by the current one. The prompts of questions and history searches stay.
     fn highlight_prompt<'b, 's: 'b, 'p: 'b>(&'s self, prompt: &'p str, is_default: bool) -> Cow<'b, str> {
+        self.is_searching.store(prompt.contains("i-search)"), Ordering::Relaxed);
+
         let prompt = match prompt.ends_with(PROMPT_END) {
             true if is_default => Cow::Owned(self.observer.prompt_in_place_of(prompt)),
             true | false => Cow::Borrowed(prompt),

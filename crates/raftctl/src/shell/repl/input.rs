@@ -58,9 +58,21 @@ impl ConditionalEventHandler for NoteEmptyLine {
     }
 }
 
+/// Makes Ctrl-D end a search of the history instead of the session.
+struct EndSearch(Arc<AtomicBool>);
+
+impl ConditionalEventHandler for EndSearch {
+    fn handle(&self, _: &Event, _: RepeatCount, _: bool, context: &EventContext<'_>) -> Option<Cmd> {
+        let is_searching = self.0.swap(false, Ordering::Relaxed);
+        (is_searching && context.line().is_empty()).then_some(Cmd::Abort)
+    }
+}
+
 impl Input {
     pub(super) fn open(hooks: EditorHooks, interrupts: Interrupts) -> io::Result<Self> {
         let mut editor = Editor::with_config(editor_config()?).map_err(io::Error::other)?;
+        let end_search = EndSearch(Arc::clone(&hooks.is_searching));
+        editor.bind_sequence(KeyEvent::ctrl('D'), EventHandler::Conditional(Box::new(end_search)));
         editor.set_helper(Some(hooks));
 
         // Stays true on a terminal that cannot edit lines.
@@ -111,9 +123,8 @@ impl Input {
         let mut needs_advice = true;
         while let Some(mark) = line::open_mark(text) {
             if needs_advice && mark != '\\' {
-                eprintln!(
-                    "note: a {mark} quote is open; close it, or press Ctrl-C and write \\{mark} for a literal one"
-                );
+                let advice = words::literal_advice(&mark.to_string());
+                eprintln!("note: a {mark} quote is open; close it, or press Ctrl-C and {advice}");
             }
             let line = self.read_line(&format!("{mark}...> "), Purpose::Text)?;
             needs_advice = WAYS_OUT.iter().any(|word| word.eq_ignore_ascii_case(line.trim()));

@@ -44,32 +44,43 @@ impl View {
         Self { is_reachable: true, leader: status.leader, address, term: status.term, reason, lost_majority }
     }
 
-    /// Returns the prompt. `endpoint` is shown if the address of the leader is unknown.
-    fn prompt(&self, endpoint: &str) -> String {
+    /// Returns the prompt, with as many details as fit `width`. `endpoint` is shown if the address of the leader is unknown.
+    fn prompt(&self, endpoint: &str, width: usize) -> String {
         let Self { is_reachable, leader, address, term, .. } = self;
         let address = harmless(address.as_deref().unwrap_or(endpoint));
-        match (is_reachable, leader) {
-            (false, _) => format!("(no node reachable) {PROMPT_END}"),
-            (true, None) => format!("{address} (no leader, term {term}) {PROMPT_END}"),
-            (true, Some(leader)) => format!("{address} (leader n{leader}, term {term}) {PROMPT_END}"),
-        }
+        let forms = match (is_reachable, leader) {
+            (false, _) => vec!["(no node reachable)".to_owned()],
+            // Commands try all nodes now, and the last one in use may be down.
+            (true, None) => vec![format!("(no leader, term {term})"), "(no leader)".to_owned()],
+            (true, Some(leader)) => vec![
+                format!("{address} (leader n{leader}, term {term})"),
+                format!("(leader n{leader}, term {term})"),
+                format!("(leader n{leader})"),
+            ],
+        };
+
+        let mut prompts = forms.into_iter().map(|form| format!("{form} {PROMPT_END}"));
+        prompts.find(|prompt| prompt.chars().count() <= width).unwrap_or_else(|| PROMPT_END.to_owned())
     }
 
     /// Returns the message for a change to `next`, if there is one.
     fn news(&self, next: &Self) -> Option<String> {
         if let (None, Some(outage)) = (&self.lost_majority, &next.lost_majority) {
-            return Some(format!("-- {outage}"));
+            return Some(outage.clone());
         }
 
         let Self { is_reachable, leader, term, reason, .. } = next;
         if (self.is_reachable, self.leader, self.term) == (*is_reachable, *leader, *term) {
             return None;
         }
+
+        // The reason is one node's view, and the time in it would be taken for the length of the outage.
+        let ends_outage = self.leader.is_none() || self.lost_majority.is_some();
         Some(match leader {
-            _ if !is_reachable => "-- no node is reachable".to_owned(),
-            None => format!("-- no leader, term {term}"),
-            Some(leader) if reason.is_empty() => format!("-- n{leader} is the leader, term {term}"),
-            Some(leader) => format!("-- n{leader} is the leader, term {term}: {reason}"),
+            _ if !is_reachable => "no node is reachable".to_owned(),
+            None => format!("no leader, term {term}"),
+            Some(leader) if ends_outage || reason.is_empty() => format!("n{leader} is the leader, term {term}"),
+            Some(leader) => format!("n{leader} is the leader, term {term} (cause of the election: {reason})"),
         })
     }
 }
@@ -93,15 +104,20 @@ impl Observer {
 
     /// Returns the current prompt.
     pub(super) fn prompt(&self) -> String {
+        self.prompt_within(usize::MAX)
+    }
+
+    fn prompt_within(&self, width: usize) -> String {
         match &*self.view() {
-            Some(view) => view.prompt(&self.session.client().address()),
+            Some(view) => view.prompt(&self.session.client().address(), width),
             None => format!("(connecting to a node) {PROMPT_END}"),
         }
     }
 
     /// Returns the current prompt in the width of an earlier one, which the editor has measured.
     pub(super) fn prompt_in_place_of(&self, measured: &str) -> String {
-        fitted(&self.prompt(), measured.chars().count())
+        let width = measured.chars().count();
+        format!("{:width$}", self.prompt_within(width))
     }
 
     /// Updates the leader from the answer to a command.
@@ -134,14 +150,6 @@ impl Observer {
     }
 }
 
-/// Pads `text` to `width`, or cuts off its beginning.
-fn fitted(text: &str, width: usize) -> String {
-    match text.chars().count().checked_sub(width) {
-        None | Some(0) => format!("{text:width$}"),
-        Some(excess) => std::iter::once('…').chain(text.chars().skip(excess + 1)).collect(),
-    }
-}
-
 /// Creates a client of its own, so that status requests do not affect the routing of commands.
 pub(super) fn client(config: &ClientConfig, options: &Options) -> Option<Client> {
     Client::with_options(config.clone(), options.clone()).ok()
@@ -157,29 +165,35 @@ mod tests {
 
     #[test]
     fn the_prompt_shows_endpoint_leader_and_term() {
-        assert_eq!(led(Some(2), 7).prompt("h:1"), "h:1 (leader n2, term 7) raftctl> ");
-        assert_eq!(led(None, 7).prompt("h:1"), "h:1 (no leader, term 7) raftctl> ");
-        assert_eq!(View::default().prompt("h:1"), "(no node reachable) raftctl> ");
+        assert_eq!(led(Some(2), 7).prompt("h:1", 80), "h:1 (leader n2, term 7) raftctl> ");
+        assert_eq!(led(None, 7).prompt("h:1", 80), "(no leader, term 7) raftctl> ");
+        assert_eq!(View::default().prompt("h:1", 80), "(no node reachable) raftctl> ");
         let elsewhere = View { address: Some("h:2".to_owned()), ..led(Some(2), 7) };
-        assert_eq!(elsewhere.prompt("h:1"), "h:2 (leader n2, term 7) raftctl> ");
+        assert_eq!(elsewhere.prompt("h:1", 80), "h:2 (leader n2, term 7) raftctl> ");
     }
 
     #[test]
-    fn a_prompt_keeps_its_width_while_a_line_is_typed() {
-        assert_eq!(fitted("h:2> ", 5), "h:2> ");
-        assert_eq!(fitted("h:2> ", 7), "h:2>   ");
-        assert_eq!(fitted("host:2> ", 5), "…:2> ");
+    fn a_prompt_drops_whole_details_to_fit_the_line_being_typed() {
+        let width = View::default().prompt("h:1", 80).len();
+        assert_eq!(led(Some(3), 3).prompt("h:1", width), "(leader n3, term 3) raftctl> ");
+        assert_eq!(led(Some(3), 30).prompt("h:1", width), "(leader n3) raftctl> ");
+        assert_eq!(led(None, 30).prompt("h:1", width), "(no leader) raftctl> ");
+        assert_eq!(led(Some(u64::MAX), 3).prompt("h:1", width), "raftctl> ");
     }
 
     #[test]
     fn only_changes_are_reported() {
         let before = led(Some(2), 7);
         assert_eq!(before.news(&led(Some(2), 7)), None);
-        assert_eq!(before.news(&led(Some(3), 8)).unwrap(), "-- n3 is the leader, term 8: no leader for 204 ms");
-        assert_eq!(before.news(&led(None, 8)).unwrap(), "-- no leader, term 8");
-        assert_eq!(before.news(&View::default()).unwrap(), "-- no node is reachable");
+        assert_eq!(
+            before.news(&led(Some(3), 8)).unwrap(),
+            "n3 is the leader, term 8 (cause of the election: no leader for 204 ms)"
+        );
+        assert_eq!(led(None, 7).news(&led(Some(3), 8)).unwrap(), "n3 is the leader, term 8");
+        assert_eq!(before.news(&led(None, 8)).unwrap(), "no leader, term 8");
+        assert_eq!(before.news(&View::default()).unwrap(), "no node is reachable");
         assert_eq!(View::default().news(&View::default()), None);
         let silent = View { reason: String::new(), ..led(Some(3), 8) };
-        assert_eq!(before.news(&silent).unwrap(), "-- n3 is the leader, term 8");
+        assert_eq!(before.news(&silent).unwrap(), "n3 is the leader, term 8");
     }
 }

@@ -1,29 +1,86 @@
-//! Notes on valid lines that mean something else in a shell's quoting than in redis-cli or psql.
+//! Valid lines that mean something else in a shell's quoting than in redis-cli or psql.
+
+use std::fmt;
 
 use super::line;
+use crate::{habits, words};
 
-const APOSTROPHES: &str = r#"the apostrophes are removed, as in a shell; to keep them, write "O'Brien""#;
-const BACKSLASH: &str = r"the backslash is removed, as in a shell; to keep it, write 'C:\temp'";
-const ESCAPE: &str = r"\n, \t and \xNN are no escapes in double quotes; write $'a\nb' for a line end";
-const SEMICOLON: &str = "the semicolon is part of the last argument; a command ends with its line";
-
-/// Returns the note for `command`, if it needs one.
-pub(super) fn note(command: &str) -> Option<&'static str> {
-    let mut arguments = line::spans(command).into_iter().skip(1).filter_map(|(start, end)| command.get(start..end));
-    arguments.find_map(note_on_word).or(command.trim_end().ends_with(';').then_some(SEMICOLON))
+/// Quoting that looks accidental.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Surprise {
+    /// A quote in the middle of a word is closed on a later line.
+    JoinedLines {
+        count: usize,
+    },
+    Apostrophes,
+    /// `'O''Brien'`, as in SQL.
+    DoubledQuote,
+    BareJson,
+    Backslash,
+    Escape,
+    Semicolon,
 }
 
-/// Looks only at the first quote or backslash, where the quoting is known without parsing.
-fn note_on_word(word: &str) -> Option<&'static str> {
-    let (before, quoted) = word.split_at(word.find(['\'', '"', '\\'])?);
-    let (mark, after) = quoted.split_at(1);
-    let has_escape = |text: &str| [r"\n", r"\t", r"\x"].iter().any(|escape| text.contains(escape));
+impl Surprise {
+    /// Returns the surprise in `command`; of several, one that loses text.
+    pub(super) fn find(command: &str) -> Option<Self> {
+        let arguments = line::spans(command).into_iter().skip(1).filter_map(|(start, end)| command.get(start..end));
+        let json = words::has_bare_json(command.as_bytes()).then_some(Self::BareJson);
+        let semicolon = command.trim_end().ends_with(';').then_some(Self::Semicolon);
 
-    match mark {
-        "'" if before.ends_with(char::is_alphabetic) && after.starts_with(char::is_alphabetic) => Some(APOSTROPHES),
-        "\\" if after.starts_with(char::is_alphanumeric) => Some(BACKSLASH),
-        "\"" if after.split(r"\\").any(has_escape) => Some(ESCAPE),
-        _ => None,
+        let all = json.into_iter().chain(arguments.filter_map(Self::in_word)).chain(semicolon);
+        all.min_by_key(|surprise| !surprise.loses_text())
+    }
+
+    /// Looks only at the first quote or backslash, where the quoting is known without parsing.
+    fn in_word(word: &str) -> Option<Self> {
+        let (before, quoted) = word.split_at(word.find(['\'', '"', '\\'])?);
+        let (mark, after) = quoted.split_at(1);
+        let has_escape = |text: &str| [r"\n", r"\t", r"\x"].iter().any(|escape| text.contains(escape));
+        let reopens = after.split_once(mark).is_some_and(|(_, rest)| rest.starts_with(mark));
+
+        match mark {
+            "'" | "\"" if before.ends_with(char::is_alphanumeric) && after.contains('\n') => {
+                Some(Self::JoinedLines { count: word.lines().count() })
+            }
+            "'" if before.ends_with(char::is_alphabetic) && after.starts_with(char::is_alphabetic) => {
+                Some(Self::Apostrophes)
+            }
+            "'" if reopens && !before.ends_with('$') => Some(Self::DoubledQuote),
+            "\\" if after.starts_with(char::is_alphanumeric) => Some(Self::Backslash),
+            "\"" if after.split(r"\\").any(has_escape) => Some(Self::Escape),
+            _ => None,
+        }
+    }
+
+    /// Whether the argument lacks characters that were probably meant as part of it.
+    pub(super) const fn loses_text(self) -> bool {
+        match self {
+            Self::JoinedLines { .. } | Self::Apostrophes | Self::DoubledQuote | Self::BareJson | Self::Backslash => {
+                true
+            }
+            Self::Escape | Self::Semicolon => false,
+        }
+    }
+}
+
+impl fmt::Display for Surprise {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::JoinedLines { count } => {
+                write!(f, r#"a quote inside a word joins {count} lines into one command; to keep it, write "O'Brien""#)
+            }
+            Self::Apostrophes => {
+                f.write_str(r#"the apostrophes are removed, as in a shell; to keep them, write "O'Brien""#)
+            }
+            Self::DoubledQuote => f.write_str(r#"'' is removed, as in a shell; for an apostrophe, write "O'Brien""#),
+            Self::BareJson => f.write_str(habits::BARE_JSON),
+            Self::Backslash => f.write_str(r"the backslash is removed, as in a shell; to keep it, write 'C:\temp'"),
+            Self::Escape => {
+                f.write_str(r"\n, \t and \xNN are no escapes in double quotes; write $'a\nb' for a line end")
+            }
+            Self::Semicolon => f.write_str("the semicolon is part of the last argument; a command ends with its line"),
+        }
     }
 }
 
@@ -32,14 +89,31 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_quoting_that_looks_accidental_gets_a_note() {
-        assert_eq!(note("set a O'Brien\nset b D'Arcy"), Some(APOSTROPHES));
-        assert_eq!(note(r"set a C:\temp"), Some(BACKSLASH));
-        assert_eq!(note(r#"set a "x\ny""#), Some(ESCAPE));
-        assert_eq!(note("set a 1; "), Some(SEMICOLON));
+    fn only_quoting_that_looks_accidental_is_a_surprise() {
+        for (command, surprise) in [
+            ("set a O'Brien\nset b ok\nset c D'Arcy", Surprise::JoinedLines { count: 3 }),
+            ("set a rock'n'roll", Surprise::Apostrophes),
+            ("set a 'O''Brien'", Surprise::DoubledQuote),
+            (r#"set a {"b":"\n"}"#, Surprise::BareJson),
+            (r#"set "\n" C:\temp"#, Surprise::Backslash),
+            (r#"set a "x\ny""#, Surprise::Escape),
+            ("set a 1; ", Surprise::Semicolon),
+        ] {
+            assert_eq!(Surprise::find(command), Some(surprise), "{command}");
+        }
 
-        for value in [r#""O'Brien""#, r"O\'Brien", r"'C:\temp'", r#""C:\\temp""#, r"$'a\nb'", "'1;'", "k='v w'"] {
-            assert_eq!(note(&format!("set a {value}")), None, "{value}");
+        let apostrophes = [r#""O'Brien""#, r"O\'Brien", r"'O'\''Brien'", r"$'a\''"];
+        let others = [r"'C:\temp'", r#""C:\\temp""#, r"$'a\nb'", "'1;'", "k='v w'", "''", "'a\nb'"];
+        for value in apostrophes.into_iter().chain(others) {
+            assert_eq!(Surprise::find(&format!("set a {value}")), None, "{value}");
+        }
+    }
+
+    proptest::proptest! {
+        /// Tab and the hints of errors quote in this way.
+        #[test]
+        fn our_own_quoting_is_no_surprise(word in "[an{'\"\\\\\n ;$]{0,8}") {
+            proptest::prop_assert_eq!(Surprise::find(&format!("del {}", words::quote(word.as_bytes()))), None);
         }
     }
 }
