@@ -96,12 +96,24 @@ pub fn parse_bytes(text: &str) -> Result<u64, UnitError> {
 ///
 /// # Errors
 /// A [`UnitError`] for anything else, and if the milliseconds do not fit 64 bits. Months and years are unknown, since they differ
-/// in length.
+/// in length. `1,500ms` is refused, since the comma may separate thousands or decimals.
 pub fn parse_duration(text: &str) -> Result<Duration, UnitError> {
     let text = text.trim();
+    if may_separate_thousands(text) {
+        return Err(UnitError::TrailingText { rest: ",".to_owned() });
+    }
+
     let nanoseconds = sum_of_terms(text).or_else(|error| spelled_out(text).ok_or(error))?;
     let milliseconds = nanoseconds.div_ceil(MILLISECOND.into());
     milliseconds.try_into().map(Duration::from_millis).map_err(|_| UnitError::TooLarge)
+}
+
+/// Whether a comma in `text` could be other than a decimal one. In ISO 8601, in `1,5s` and in `0,250s`, it could not.
+fn may_separate_thousands(text: &str) -> bool {
+    let is_iso = text.trim_start_matches('+').starts_with(['P', 'p']);
+    let numbers = text.split(|letter: char| !letter.is_ascii_digit() && !matches!(letter, ',' | ':'));
+    let mut halves = numbers.filter_map(|number| number.trim_start_matches(',').split_once(','));
+    !is_iso && halves.any(|(whole, rest)| whole != "0" && !whole.contains(':') && rest.len() == 3)
 }
 
 /// Adds up numbers with [`TIME_UNITS`], in any order, as Go and therefore etcd do.
@@ -274,6 +286,19 @@ mod tests {
         let long = ["90 m", "1h 30m", "1 hour, 30 minutes", "PT1H30M", "01:30:00"];
         for text in short.into_iter().chain(long) {
             assert_eq!(parse_duration(text), Ok(Duration::from_secs(5_400)), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_comma_is_decimal_only_where_it_cannot_separate_thousands() {
+        for text in ["1,500ms", "86,400 seconds", "1h, 1,000s", "1000,000us"] {
+            assert_eq!(parse_duration(text), Err(UnitError::TrailingText { rest: ",".into() }), "{text}");
+        }
+        for text in ["1,500,000us", "1h,1,500s", "1 500ms", "1.500,0ms", "1'500ms", "1:30", "1M", "P1M", "1e3ms"] {
+            assert!(parse_duration(text).is_err(), "{text}");
+        }
+        for text in ["1,5s", "0,025m", "PT1,500S", "1s, 500ms", "00:00:01,500"] {
+            assert_eq!(parse_duration(text), Ok(Duration::from_millis(1_500)), "{text}");
         }
     }
 

@@ -7,9 +7,12 @@ use std::time::{Duration, SystemTime};
 use jiff::Timestamp;
 use jiff::civil::{DateTime, Time};
 use jiff::fmt::rfc2822;
+use jiff::fmt::temporal::{Pieces, PiecesOffset};
 use jiff::tz::TimeZone;
 use raftd_syntax::units::parse_duration;
 use serde::{Deserialize, Serialize};
+
+const UNKNOWN_ZONE: &str = "this machine does not know that zone; use an offset such as +01:00";
 
 /// Milliseconds since 1970.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -49,6 +52,7 @@ impl FromStr for WallTime {
         let text = text.trim();
         let could_be_time_of_day = text.contains(':');
         match parse_period(text.strip_suffix(" ago").unwrap_or(text)) {
+            Ok(_) if text.starts_with('+') => Err("a period counts back from now; write it as 10m ago".to_owned()),
             Ok(period) if !could_be_time_of_day => Ok(Self::now().before(period)),
             Ok(_) | Err(_) => parse_moment(text).map(|moment| Self(moment.as_millisecond())),
         }
@@ -66,24 +70,23 @@ fn parse_moment(text: &str) -> Result<Timestamp, String> {
     let (local, zone) = text.rsplit_once(' ').unwrap_or((text, ""));
     let unix = || Timestamp::from_second(text.strip_prefix('@')?.parse().ok()?).ok();
     let of_date_command = || TimeZone::UTC.to_timestamp(DateTime::strptime("%a %b %e %T UTC %Y", text).ok()?).ok();
-    let with_offset = text.parse().or_else(|_| format!("{local}{zone}").parse());
     // That format would take any word for a zone.
     let of_mail =
         || rfc2822::parse(text).ok().filter(|_| zone == "GMT" || zone.starts_with(['+', '-'])).map(Timestamp::from);
-    if let Some(moment) = with_offset.ok().or_else(unix).or_else(of_date_command).or_else(of_mail) {
+    if let Some(moment) = unix().or_else(of_date_command).or_else(of_mail) {
         return Ok(moment);
     }
 
     if text.bytes().all(|byte| byte.is_ascii_digit()) {
         return Err("a number is ambiguous; write 10m for minutes ago, or @1772460391 for a Unix time".to_owned());
     }
-    if text.parse::<DateTime>().is_ok() {
-        return Err(
-            "it has no time zone; add UTC, an offset such as +01:00, or a name such as Europe/Berlin".to_owned()
-        );
+    // An offset may follow a space.
+    let joined = if zone.starts_with(['+', '-', '[']) { &format!("{local}{zone}") } else { text };
+    if let Ok(pieces) = Pieces::parse(joined) {
+        return resolve(&pieces, None);
     }
-    match local.parse() {
-        Ok(local) => in_zone(local, zone),
+    match Pieces::parse(local) {
+        Ok(pieces) => resolve(&pieces, Some(zone)),
         Err(_) if local.parse::<Time>().is_ok() => Err("it has no date; write it as 2026-03-02 14:06 UTC".to_owned()),
         Err(_) => {
             Err("expected a time with the year first, such as 2026-03-02 14:06 UTC, or such as 10m ago".to_owned())
@@ -91,18 +94,45 @@ fn parse_moment(text: &str) -> Result<Timestamp, String> {
     }
 }
 
-fn in_zone(local: DateTime, name: &str) -> Result<Timestamp, String> {
-    let zone =
-        match &*name.to_ascii_uppercase() {
-            "UTC" | "GMT" | "Z" => TimeZone::UTC,
-            _ if name.contains('/') => {
-                TimeZone::get(name).map_err(|_| "this machine does not know that zone; use an offset such as +01:00")?
-            }
-            _ => return Err(
-                "abbreviations of zones are ambiguous; use an offset such as +01:00, or a name such as Europe/Berlin"
-                    .to_owned(),
-            ),
-        };
-    let moment = zone.to_ambiguous_timestamp(local).unambiguous();
-    moment.map_err(|_| format!("the clocks of {name} have repeated or skipped that time; use an offset such as +01:00"))
+/// Finds the moment on which the offset, the zone in brackets and the zone behind the time agree. Parsing a `DateTime` or a
+/// `Timestamp` would drop some of them.
+fn resolve(pieces: &Pieces<'_>, zone_name: Option<&str>) -> Result<Timestamp, String> {
+    let local = pieces.date().to_datetime(pieces.time().unwrap_or(Time::midnight()));
+    // In RFC 9557, `Z[Europe/Berlin]` is a time in UTC that is only to be shown in that zone.
+    let is_zulu = pieces.offset() == Some(PiecesOffset::Zulu);
+    let bracketed = match pieces.to_time_zone() {
+        Ok(zone) => zone.filter(|_| !is_zulu),
+        // A container may have no database of zones, and the offset is enough.
+        Err(_) if pieces.offset().is_some() => None,
+        Err(_) => return Err(UNKNOWN_ZONE.to_owned()),
+    };
+    let named = zone_name.map(zone_named).transpose()?;
+    let fixed = pieces.to_numeric_offset().map(TimeZone::fixed);
+
+    let mut zones = [fixed, bracketed, named].into_iter().flatten();
+    let first = zones
+        .next()
+        .ok_or("it has no time zone; add UTC, an offset such as +01:00, or a name such as Europe/Berlin")?;
+    let candidates = first.to_ambiguous_timestamp(local);
+    if candidates.is_ambiguous() {
+        return Err(
+            "the clocks of that zone have repeated or skipped that time; use an offset such as +01:00".to_owned()
+        );
+    }
+
+    let moment = candidates.unambiguous().map_err(|_| "the year is out of range")?;
+    if zones.any(|zone| zone.to_datetime(moment) != local) {
+        return Err("its offset and zones disagree; give only one of them".to_owned());
+    }
+    Ok(moment)
+}
+
+fn zone_named(name: &str) -> Result<TimeZone, &'static str> {
+    match &*name.to_ascii_uppercase() {
+        "UTC" | "GMT" | "Z" => Ok(TimeZone::UTC),
+        _ if name.contains('/') => TimeZone::get(name).map_err(|_| UNKNOWN_ZONE),
+        _ => {
+            Err("abbreviations of zones are ambiguous; use one offset such as +01:00, or a name such as Europe/Berlin")
+        }
+    }
 }

@@ -138,7 +138,8 @@ fn parse_level(text: &str) -> Result<u32, Problem> {
 }
 
 fn parse_timeout_range(text: &str) -> Result<TimeoutRange, Problem> {
-    let (min, max) = text.split_once("..").ok_or(Problem::NotARange)?;
+    // A third dot would turn `100ms...5s` into half a second.
+    let (min, max) = text.split_once("..").filter(|(_, max)| !max.starts_with('.')).ok_or(Problem::NotARange)?;
     let (min, max) = (parse_duration(min)?, parse_duration(max)?);
     for timeout in [min, max] {
         DURATION.check_range(&timeout, &TIMER_RANGE)?;

@@ -124,6 +124,7 @@ const REFUSED: &str = r#"
 --redis-lease-reads true => this also needs --read-lease
 --election-timeout 150ms..299ms => the maximum must be at least twice the minimum, as in 150ms..300ms
 --election-timeout 300ms..150ms => the maximum must be at least twice the minimum, as in 300ms..600ms
+--election-timeout 100ms...5s => expected a range MIN..MAX, such as 150ms..300ms
 --election-timeout 150ms => expected a range MIN..MAX, such as 150ms..300ms
 --election-timeout 0ms..1ms => expected a value from 1ms to 3600s
 --election-timeout 150..300 => the unit is missing; write 150ms or 150s

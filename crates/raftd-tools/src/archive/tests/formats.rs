@@ -73,6 +73,10 @@ fn times_are_read_as_people_write_them() {
         "Mon, 02 Mar 2026 14:06:00 GMT",
         "Mon Mar  2 14:06:00 UTC 2026",
         "@1772460360",
+        "2026-03-02T14:06+00:00 UTC",
+        "2026-03-02T15:06+01:00 Europe/Berlin",
+        "2026-03-02T15:06+01:00[Europe/Berlin]",
+        "2026-03-02T14:06Z[Europe/Berlin]",
     ] {
         assert_eq!(text.parse(), Ok(WallTime(1_772_460_360_000)), "{text}");
     }
@@ -95,6 +99,15 @@ fn an_ambiguous_time_is_refused_with_the_reason() {
         ("2026-10-25 02:30 Europe/Berlin", "repeated or skipped"),
         ("02/03/2026 14:06 UTC", "year first"),
         ("Mon, 02 Mar 2026 14:06:00 IST", "year first"),
+        ("2026-03-02T14:06:00-08:00 UTC", "disagree"),
+        ("2026-07-02T14:06+01:00 Europe/Berlin", "disagree"),
+        ("2026-07-02T14:06+01:00[Europe/Berlin]", "disagree"),
+        ("2026-03-02T14:06[Europe/Berlin] UTC", "disagree"),
+        ("2026-03-02T14:06Z Europe/Berlin", "disagree"),
+        ("2026-03-02T14:06-08:00 +01:00", "one offset"),
+        ("Mon, 02 Mar 2026 14:06:00 -0800 GMT", "year first"),
+        ("Tue Mar  2 14:06:00 UTC 2026", "year first"),
+        ("+10m", "counts back"),
         ("446", "a number is ambiguous"),
     ] {
         let error = text.parse::<WallTime>().unwrap_err();

@@ -49,6 +49,7 @@ impl Flag {
     /// A whole number. Templates such as Helm's write a large one as a float: `8.589934592e+09`.
     pub(super) fn as_integer<T: FromStr>(&self) -> Option<T> {
         let text = self.as_text().replace('_', "");
+        let text = in_other_base(&text).map_or(text, |number| number.to_string());
         // A float is printed without an exponent, and a whole one without a fraction.
         text.parse().ok().or_else(|| text.parse::<f64>().ok()?.to_string().parse().ok())
     }
@@ -161,6 +162,18 @@ impl Given {
         ignored.sort();
         Ok(ignored)
     }
+}
+
+/// A number with a prefix for its base. For Go's flags and for etcd's YAML, a leading zero means octal.
+fn in_other_base(text: &str) -> Option<u64> {
+    let rest = text.strip_prefix('0')?;
+    let (digits, radix) = match rest.split_at_checked(1)? {
+        ("x" | "X", digits) => (digits, 16),
+        ("o" | "O", digits) => (digits, 8),
+        ("b" | "B", digits) => (digits, 2),
+        _ => (rest, 8),
+    };
+    u64::from_str_radix(digits, radix).ok()
 }
 
 /// The name of a flag, and its value if that follows `=`.

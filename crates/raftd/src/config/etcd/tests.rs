@@ -113,6 +113,7 @@ fn values_are_written_as_in_go_and_flags_override_variables() {
         ("--listen-peer-urls http://127.0.0.1:2,http://[::]:2", "peer-listen=[::]:2 peer-also-listen="),
         ("--listen-metrics-urls http://a:1,http://b:1", "http-listen=a:1 http-also-listen=b:1"),
         ("--quota-backend-bytes 8.589934592e+09 --election-timeout 1e3", "quota-bytes=8GiB election-timeout=1s..2s"),
+        ("--max-txn-ops 0400 --quota-backend-bytes 0x4000_0000", "etcd-max-txn-ops=256 quota-bytes=1GiB"),
         ("--max-txn-ops 1024", "etcd-max-txn-ops=1024"),
         ("--max-txn-ops 1000000", "etcd-max-txn-ops=65536"),
         ("--auth-token-ttl 600", "token-ttl=10m token-ttl-fixed="),
@@ -227,7 +228,11 @@ peer-transport-security:
 fn a_file_replaces_flags_and_variables_however_it_was_saved() {
     let expected = "data-dir=n1.etcd also-listen=10.0.0.1:2379,127.0.0.1:2382 peer-also-listen=10.0.0.1:2380 cert-file=c \
                     trusted-ca-file=a peer-cert-file=pc peer-cert-allowed-name=CN=one,CN=two election-timeout=5s..10s";
-    for text in [FILE.to_owned(), format!("\u{feff}---\n{}", FILE.trim_end()).replace('\n', "\r\n")] {
+    for text in [
+        FILE.to_owned(),
+        format!("# old\n{FILE}").replace('\n', "\r"),
+        format!("\u{feff}---\n{}", FILE.trim_end()).replace('\n', "\r\n"),
+    ] {
         let loaded = check(load_file(text, "--data-dir other --cert-file c"), expected);
         let ignored = loaded.notes().last().unwrap();
         assert!(["--data-dir", "log-outputs", "socket-options"].iter().all(|name| ignored.contains(name)), "{ignored}");
