@@ -13,7 +13,7 @@ use raftd_tests::{Cluster, Redis};
 use rand_core::{Rng, SeedableRng};
 use rand_pcg::Pcg64Mcg;
 
-/// A bucket with Object Lock and without bulk deletion.
+/// A bucket with Object Lock and without bulk deletion. It lists one name per page, in descending order.
 #[derive(Default)]
 struct Bucket {
     objects: BTreeMap<String, Vec<u8>>,
@@ -23,6 +23,8 @@ struct Bucket {
     trickles: bool,
     /// Whether the next piece of a base takes longer than a node keeps a snapshot that nobody reads.
     delays_piece: bool,
+    /// Whether the second page of the next listing of the log breaks off, which the library does not retry.
+    interrupts_listing: bool,
 }
 
 impl Bucket {
@@ -53,9 +55,11 @@ impl Bucket {
         }
     }
 
-    fn listing(&self, query: &str) -> String {
-        let prefix = query.split(['?', '&']).find_map(|pair| pair.strip_prefix("prefix=")).unwrap_or_default();
-        let mut rows = Vec::from_iter(self.objects.keys().filter(|name| name.starts_with(prefix)).map(|name| {
+    fn listing(&mut self, query: &str) -> String {
+        let parameter = |name| query.split(['?', '&']).find_map(|pair| pair.strip_prefix(name)).unwrap_or_default();
+        let prefix = parameter("prefix=");
+        let is_wanted = |name: &&String| name.starts_with(prefix) && name.as_str() > parameter("start-after=");
+        let mut rows = Vec::from_iter(self.objects.keys().rev().filter(is_wanted).map(|name| {
             if query.contains("delimiter") {
                 return format!(
                     "<CommonPrefixes><Prefix>{}/</Prefix></CommonPrefixes>",
@@ -67,7 +71,16 @@ impl Bucket {
             )
         }));
         rows.dedup();
-        format!("<ListBucketResult>{}</ListBucketResult>", rows.concat())
+
+        let place = parameter("continuation-token=").parse().unwrap_or(0);
+        let mut page = rows.get(place).cloned().unwrap_or_default();
+        if place + 1 < rows.len() {
+            page = format!("{page}<NextContinuationToken>{}</NextContinuationToken>", place + 1);
+        }
+        if place > 0 && prefix.ends_with("/log/") && std::mem::take(&mut self.interrupts_listing) {
+            return "<ListBucketResult><Conte".to_owned();
+        }
+        format!("<ListBucketResult>{page}</ListBucketResult>")
     }
 }
 
@@ -154,6 +167,8 @@ fn locks_strays_outages_slow_links_and_missing_features_do_not_prevent_a_restore
         bucket.objects.insert(format!("{folder}/damaged/{0:020}-{0:020}-{0:016}", 999), Vec::new());
         bucket.refusals = 5;
         bucket.trickles = true;
+        bucket.interrupts_listing = true;
     }
     assert_eq!(field(&archive.done("extract --latest out"), "revision"), "1");
+    assert!(!bucket.lock().unwrap().interrupts_listing);
 }

@@ -12,6 +12,7 @@ use std::time::{Duration, Instant};
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 use object_store::aws::{AmazonS3, AmazonS3Builder};
+use object_store::list::{PaginatedListOptions, PaginatedListStore};
 use object_store::path::Path;
 use object_store::prefix::PrefixStore;
 use object_store::{ClientOptions, GetOptions, GetRange, ObjectStore, ObjectStoreExt, PutPayload, RetryError};
@@ -38,6 +39,9 @@ pub(super) struct Bucket {
     uploads: PrefixStore<AmazonS3>,
     /// For providers that cannot delete many objects with one request.
     single_deletions: PrefixStore<AmazonS3>,
+    /// A `PrefixStore` does not list page by page.
+    pages: AmazonS3,
+    prefix: Path,
     has_answered: AtomicBool,
     runtime: Handle,
 }
@@ -63,14 +67,17 @@ impl Bucket {
             reason = "as for the server's TLS: the alternative needs a second library for cryptography"
         )]
         let _ = rustls::crypto::ring::default_provider().install_default();
-        let build = |builder: AmazonS3Builder| match builder.with_bucket_name(bucket).build() {
-            Ok(store) => Ok(PrefixStore::new(store, prefix.clone())),
-            Err(error) => Err(format!("cannot use S3: {}", with_cure(error))),
+        let build = |builder: AmazonS3Builder| {
+            builder.with_bucket_name(bucket).build().map_err(|error| format!("cannot use S3: {}", with_cure(error)))
         };
+        let prefixed = |store| PrefixStore::new(store, prefix.clone());
+        let store = build(usual.clone())?;
         Ok(Self {
-            store: build(usual.clone())?,
-            uploads: build(patient)?,
-            single_deletions: build(usual.with_disable_bulk_delete(true))?,
+            store: prefixed(store.clone()),
+            uploads: prefixed(build(patient)?),
+            single_deletions: prefixed(build(usual.with_disable_bulk_delete(true))?),
+            pages: store,
+            prefix,
             has_answered: AtomicBool::new(false),
             runtime: runtime.clone(),
         })
@@ -150,22 +157,24 @@ impl Storage for Bucket {
     }
 
     fn list(&self, folder: &str, visit: &mut dyn FnMut(Listed<'_>)) -> io::Result<()> {
-        let path = Path::from(folder);
-        let mut last = None;
-        self.outlast(async |progressed_at| {
-            let mut objects = match &last {
-                Some(last) => self.store.list_with_offset(Some(&path), last),
-                None => self.store.list(Some(&path)),
-            };
-            while let Some(object) = objects.try_next().await? {
-                if let Some((_, name)) = object.location.as_ref().rsplit_once('/').filter(|(own, _)| *own == folder) {
+        let path: Path = self.prefix.parts().chain(Path::from(folder).parts()).collect();
+        let prefix = format!("{path}/");
+
+        // Only the server's token says where to resume: some, such as directory buckets, do not list in the order of names.
+        let mut options = PaginatedListOptions::default();
+        loop {
+            let page = self.outlast(async |_| self.pages.list_paginated(Some(&prefix), options.clone()).await)?;
+            for object in page.result.objects {
+                if let Some(name) = object.location.as_ref().strip_prefix(&prefix).filter(|name| !name.contains('/')) {
                     let written_at = WallTime(object.last_modified.timestamp_millis());
                     visit(Listed { name, size_bytes: object.size, written_at });
                 }
-                last = Some(object.location);
-                *progressed_at = Instant::now();
             }
-            Ok(())
-        })
+
+            options.page_token = page.page_token.filter(|token| !token.is_empty());
+            if options.page_token.is_none() {
+                return Ok(());
+            }
+        }
     }
 }
