@@ -327,6 +327,13 @@ messages! {
         name: String [string, tag = 1],
         password: String [string, tag = 2],
     }
+    /// A change of password, with the field that [`Login`] lacks. Only for the gateway.
+    #[doc(hidden)]
+    PasswordChange {
+        name: String [string, tag = 1],
+        password: String [string, tag = 2],
+        hashed_password: String [string, tag = 3] as "hashedPassword",
+    }
     /// The token for further requests.
     AuthenticateResponse {
         header: Option<ResponseHeader> [message, optional, tag = 1],

@@ -50,8 +50,9 @@ pub use translate::members::member_id;
 pub use transport::pieces::MAX_RESPONSE_BYTES;
 pub use transport::{MAX_REQUEST_BYTES, ResponseBody, STREAM_WINDOW_BYTES, is_grpc, reject};
 
-/// The version of etcd that the gateway claims. Kubernetes asks for progress notifications only from 3.5.13 on.
-pub const ETCD_VERSION: &str = "3.5.21";
+/// The version of etcd that the gateway claims. Kubernetes asks for progress notifications only from 3.5.13 on, and
+/// kubeadm 1.34 refuses a version before 3.5.24.
+pub const ETCD_VERSION: &str = "3.5.33";
 /// The version of the cluster that it claims.
 pub const ETCD_CLUSTER_VERSION: &str = "3.5.0";
 

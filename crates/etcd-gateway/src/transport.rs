@@ -71,13 +71,21 @@ pub(crate) struct RequestStream {
     buffer: BytesMut,
     json: json::Splitter,
     charge: Charge,
+    has_valid_request: bool,
 }
 
 impl RequestStream {
     pub(crate) fn new(encoding: Encoding, body: RequestBody, account: &Arc<Account>) -> Result<Self, Status> {
         let mut charge = account.charge();
         charge.add(CALL_BYTES)?;
-        Ok(Self { encoding, body, buffer: BytesMut::new(), json: json::Splitter::default(), charge })
+        Ok(Self {
+            encoding,
+            body,
+            buffer: BytesMut::new(),
+            json: json::Splitter::default(),
+            charge,
+            has_valid_request: false,
+        })
     }
 
     /// The request of a call that is no stream. Its memory counts until this is dropped.
@@ -125,6 +133,20 @@ impl RequestStream {
 
     /// The next request of a stream; `None` after the last. Loses nothing when it is dropped.
     pub(crate) async fn next<M: Message>(&mut self) -> Result<Option<M>, Status> {
+        let next = self.parse_next().await;
+        let is_invalid = |status: &Status| status.code == Code::InvalidArgument && *status != errors::REQUEST_TOO_LARGE;
+        // As in etcd, invalid JSON ends only the requests. The earlier ones are still served.
+        if self.has_valid_request && matches!(self.encoding, Encoding::Json) && next.as_ref().is_err_and(is_invalid) {
+            self.body = RequestBody::default();
+            self.buffer.clear();
+            return Ok(None);
+        }
+
+        self.has_valid_request |= next.is_ok();
+        next
+    }
+
+    async fn parse_next<M: Message>(&mut self) -> Result<Option<M>, Status> {
         loop {
             let message = match self.encoding {
                 Encoding::Grpc => self.take_grpc()?,

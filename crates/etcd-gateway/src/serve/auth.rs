@@ -3,12 +3,12 @@
 use etcd_api::{
     AuthRoleGetResponse, AuthRoleGrantPermissionRequest, AuthRoleRevokePermissionRequest, AuthRolesResponse,
     AuthStatusResponse, AuthUserAddRequest, AuthUserGrantRoleRequest, AuthUserListResponse, AuthUserRevokeRoleRequest,
-    AuthenticateResponse, Code, Empty, HeaderResponse, Login, Name, RoleName, Status,
+    AuthenticateResponse, Code, Empty, HeaderResponse, Login, Name, PasswordChange, RoleName, Status,
 };
 use kv_client::{Change, Credentials, Directory, Keys, Password, Permission};
 use kv_store::auth::ROOT;
 
-use super::Call;
+use super::{Call, rights};
 use crate::translate::{auth, errors, keys};
 
 type Done = Result<HeaderResponse, Status>;
@@ -55,7 +55,11 @@ pub(crate) async fn delete_user(call: Call, request: Name) -> Done {
     change(&call, Change::DeleteUser { user: request.name }).await
 }
 
-pub(crate) async fn change_password(call: Call, request: Login) -> Done {
+pub(crate) async fn change_password(call: Call, request: PasswordChange) -> Done {
+    // Ignoring the hash would remove the password, and lock its user out.
+    if request.password.is_empty() && !request.hashed_password.is_empty() {
+        return Err(Status::new(Code::Unimplemented, "raftd cannot set a hashedPassword; send the password itself"));
+    }
     change(&call, Change::SetPassword { user: request.name, password: confidential(&call, request.password)? }).await
 }
 
@@ -107,7 +111,8 @@ pub(crate) async fn users(call: Call, _: Empty) -> Result<AuthUserListResponse, 
 }
 
 pub(crate) async fn user(call: Call, request: Name) -> Result<AuthRolesResponse, Status> {
-    let user = directory(&call).await?.users.into_iter().find(|user| user.name == request.name);
+    let is_own = |own: &Directory| own.users.iter().any(|user| user.name == request.name);
+    let user = own_or_all(&call, is_own).await?.users.into_iter().find(|user| user.name == request.name);
     Ok(AuthRolesResponse { roles: user.ok_or(errors::USER_NOT_FOUND)?.roles, header: call.present_header().await? })
 }
 
@@ -121,7 +126,8 @@ pub(crate) async fn roles(call: Call, _: Empty) -> Result<AuthRolesResponse, Sta
 }
 
 pub(crate) async fn role(call: Call, request: RoleName) -> Result<AuthRoleGetResponse, Status> {
-    let perm = match directory(&call).await?.roles.into_iter().find(|role| role.name == request.role) {
+    let is_own = |own: &Directory| own.roles.iter().any(|role| role.name == request.role);
+    let perm = match own_or_all(&call, is_own).await?.roles.into_iter().find(|role| role.name == request.role) {
         Some(role) => auth::all_granted(&role.permissions)?,
         None if request.role == ROOT => vec![auth::granted(&Keys::Prefix("".into()), Permission::ReadWrite)?],
         None => return Err(errors::ROLE_NOT_FOUND),
@@ -137,6 +143,14 @@ async fn status_of(call: &Call) -> Result<bool, Status> {
 
 async fn directory(call: &Call) -> Result<Directory, Status> {
     call.node.shared_client(&call.identity)?.users_and_roles().await.map_err(|error| call.failure(error))
+}
+
+/// The caller's own user and roles if those suffice, and else all, which only root may read.
+async fn own_or_all(call: &Call, suffice: impl FnOnce(&Directory) -> bool) -> Result<Directory, Status> {
+    match rights::limited_account(call).await?.filter(suffice) {
+        Some(own) => Ok(own),
+        None => directory(call).await,
+    }
 }
 
 async fn change(call: &Call, change: Change) -> Done {

@@ -9,11 +9,12 @@ use etcd_api::{
     Empty, HeaderResponse, LeaseGrantRequest, LeaseId, LeaseLeasesResponse, LeaseResponse, LeaseTimeToLiveRequest,
     LeaseTimeToLiveResponse, Status,
 };
-use kv_client::{Error, ErrorKind, Lease, WriteResponse};
+use kv_client::{Detailed, Error, ErrorKind, Lease, Leases, WriteResponse};
 use tokio::sync::OwnedSemaphorePermit;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::Call;
+use super::rights::{self, Readable};
 use crate::node::Identity;
 use crate::translate::{auth, errors, lease_id, lease_number, number};
 use crate::transport::{RequestStream, Sink};
@@ -107,8 +108,13 @@ pub(crate) async fn time_to_live(
     request: LeaseTimeToLiveRequest,
 ) -> Result<LeaseTimeToLiveResponse, Status> {
     if let Some(id) = lease_id(request.id) {
-        match call.client().await?.lease(id, request.keys).await {
+        let is_limited = request.keys && rights::limited_account(&call).await?.is_some();
+        let client = if is_limited { rights::owner(&call)? } else { call.client().await? };
+        match client.lease(id, request.keys).await {
             Ok(found) => {
+                if is_limited {
+                    Readable::of(&call).await?.check(&found.keys)?;
+                }
                 return Ok(LeaseTimeToLiveResponse {
                     header: call.header(found.revision),
                     id: request.id,
@@ -125,11 +131,37 @@ pub(crate) async fn time_to_live(
 }
 
 pub(crate) async fn list(call: Call, _: Empty) -> Result<LeaseLeasesResponse, Status> {
-    let mut found = call.client().await?.leases().await.map_err(|error| call.failure(error))?;
+    let mut found = match rights::limited_account(&call).await? {
+        Some(_) => list_if_readable(&call).await?,
+        None => call.client().await?.leases().await.map_err(|error| call.failure(error))?,
+    };
+
     // As in etcd, the first to expire comes first.
     found.leases.sort_by_key(|lease| lease.left_ms);
     let leases = found.leases.iter().map(|lease| LeaseId { id: lease_number(lease.id) }).collect();
     Ok(LeaseLeasesResponse { header: call.header(found.revision), leases })
+}
+
+/// As in etcd, a user may list the leases only if it may read the keys of all of them.
+async fn list_if_readable(call: &Call) -> Result<Leases, Status> {
+    let owner = rights::owner(call)?;
+    let Detailed { found, details, .. } = owner.leases_with_keys().await.map_err(errors::of)?;
+    let readable = Readable::of(call).await?;
+
+    let mut first_keys = details.unwrap_or_default().lease_keys.into_iter();
+    for lease in &found.leases {
+        let keys = first_keys.next().unwrap_or_default();
+        readable.check(&keys)?;
+        if keys.len() as u64 == lease.keys {
+            continue;
+        }
+        match owner.lease(lease.id, true).await {
+            Ok(whole) => readable.check(&whole.keys)?,
+            Err(error) if error.kind() == ErrorKind::NoSuchLease => {}
+            Err(error) => return Err(errors::of(error)),
+        }
+    }
+    Ok(found)
 }
 
 fn response(call: &Call, WriteResponse { result, revision }: WriteResponse<Lease>) -> LeaseResponse {

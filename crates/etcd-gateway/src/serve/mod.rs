@@ -7,6 +7,7 @@ pub(crate) mod kv;
 pub(crate) mod lease;
 pub(crate) mod maintenance;
 pub(crate) mod members;
+mod rights;
 pub(crate) mod snapshot;
 pub(crate) mod watch;
 

@@ -50,8 +50,10 @@ impl Selection {
         if request.key.is_empty() {
             return Err(errors::EMPTY_KEY);
         }
+        // With an unknown order etcd does not sort. An unknown target crashes etcd 3.5, and later versions refuse it.
         let is_order = (sort_order::NONE..=sort_order::DESCEND).contains(&request.sort_order);
-        if !is_order || !(sort_target::KEY..=sort_target::VALUE).contains(&request.sort_target) {
+        let target = if is_order { request.sort_target } else { sort_target::KEY };
+        if !(sort_target::KEY..=sort_target::VALUE).contains(&target) {
             return Err(errors::INVALID_SORT);
         }
         if request.count_only {
@@ -64,7 +66,7 @@ impl Selection {
             has_values: !request.keys_only,
             modified: within(request.min_mod_revision, request.max_mod_revision),
             created: within(request.min_create_revision, request.max_create_revision),
-            target: request.sort_target,
+            target,
             is_descending: request.sort_order == sort_order::DESCEND,
         };
         let listed = match (selection.is_filtered(), selection.is_sorted()) {

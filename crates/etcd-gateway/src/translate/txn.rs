@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use etcd_api::{
-    Code, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, Status, TxnRequest, compare_result, compare_target,
+    DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, Status, TxnRequest, compare_result, compare_target,
 };
 use kv_client::{Compare, Condition, Get, Keys, Op, Put, PutLease, Relation, Revision, Test, Txn};
 
@@ -127,21 +127,29 @@ fn add_compare(compare: &etcd_api::Compare, compares: &mut Vec<Compare>) -> Resu
     if compare.key.is_empty() {
         return Err(errors::EMPTY_KEY);
     }
-    let invalid = |field| Status::new(Code::InvalidArgument, format!("a comparison has an unknown {field}"));
+    let keys = keys(&compare.key, &compare.range_end);
+    // It still names its keys, so it needs the right to read them.
+    let constant = |holds| Test::Version(if holds { Relation::GreaterOrEqual } else { Relation::Less }, 0);
+
     let relation = match compare.result {
         compare_result::EQUAL => Relation::Equal,
         compare_result::GREATER => Relation::Greater,
         compare_result::LESS => Relation::Less,
         compare_result::NOT_EQUAL => Relation::NotEqual,
-        _ => return Err(invalid("result")),
+        // In etcd an unknown relation holds for whatever there is to compare.
+        _ => {
+            let test = if compare.target == compare_target::VALUE { Test::Present } else { constant(true) };
+            compares.push(Compare::new(keys, test));
+            return Ok(());
+        }
     };
+
     // No version or revision is negative.
     let with = |expected: i64, test: fn(Relation, u64) -> Test| match (u64::try_from(expected), relation) {
         (Ok(expected), _) => Condition::Test(test(relation, expected)),
         (Err(_), Relation::Greater | Relation::NotEqual) => Condition::Test(test(Relation::GreaterOrEqual, 0)),
         (Err(_), _) => Condition::Test(test(Relation::Less, 0)),
     };
-    let keys = keys(&compare.key, &compare.range_end);
     let condition = match compare.target {
         compare_target::VERSION => with(compare.version, Test::Version),
         compare_target::CREATE => {
@@ -154,7 +162,8 @@ fn add_compare(compare: &etcd_api::Compare, compares: &mut Vec<Compare>) -> Resu
             compares.extend((relation == Relation::NotEqual).then(|| Compare::new(keys.clone(), Test::Present)));
             Condition::Test(Test::Value(relation, compare.value.clone()))
         }
-        _ => return Err(invalid("target")),
+        // In etcd an unknown target equals everything.
+        _ => Condition::Test(constant(relation == Relation::Equal)),
     };
     compares.push(Compare { keys, condition });
     Ok(())

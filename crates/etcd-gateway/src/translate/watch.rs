@@ -31,6 +31,9 @@ impl Watch {
     /// # Errors
     /// The reason, if etcd would cancel it at once.
     pub fn new(request: &WatchCreateRequest) -> Result<Self, &'static str> {
+        if request.start_revision < 0 {
+            return Err("etcdserver: mvcc: required revision has been compacted");
+        }
         let key = if request.key.is_empty() { Bytes::from_static(&[0]) } else { request.key.clone() };
         if !matches!(*request.range_end, [] | [0]) && request.range_end <= key {
             return Err("mvcc: watcher range is empty");

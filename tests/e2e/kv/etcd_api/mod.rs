@@ -3,6 +3,7 @@
 mod keys;
 mod locks;
 mod requests;
+mod rights;
 mod watches;
 mod websocket;
 mod wire;

@@ -15,7 +15,7 @@ fn invalid_requests_and_foreign_pages_are_rejected_with_a_reason() {
     let (address, put) = (cluster.address(1), r#"{"key":"YQ=="}"#);
     let too_long = format!(r#"{{"compare":[{}]}}"#, vec![r#"{"key":"YQ"}"#; 1 << 16].join(","));
     let (too_deep, own) = ("[".repeat(100_000), format!("Origin: http://{address}"));
-    let cases: [(&str, &[&str], &str, u16, &str); 14] = [
+    let cases: [(&str, &[&str], &str, u16, &str); 15] = [
         ("/v3/kv/put", &[], "", 400, "etcdserver: key is not provided"),
         ("/v3/kv/put", &[], "key=a", 400, "expected a JSON object"),
         ("/v3/kv/put", &[], r#"{"key":"a b!"}"#, 400, "key: expected base64"),
@@ -23,6 +23,7 @@ fn invalid_requests_and_foreign_pages_are_rejected_with_a_reason() {
         ("/v3/kv/range", &[], r#"{"key":"YQ==","sortOrder":"UP"}"#, 400, "NONE, ASCEND, DESCEND"),
         ("/v3/kv/txn", &[], &too_long, 400, "too many operations"),
         ("/v3/kv/txn", &[], &too_deep, 400, "recursion limit"),
+        ("/v3/auth/user/changepw", &[], r#"{"name":"a","hashedPassword":"YQ=="}"#, 501, "send the password itself"),
         ("/v3/kv/puts", &[], put, 404, "unknown method /v3/kv/puts"),
         ("/v3/maintenance/alarm", &[], r#"{"action":"ACTIVATE","alarm":"CORRUPT"}"#, 501, "quarantined"),
         ("/v3/kv/put", &["Origin: http://other.example", "Content-Type: application/json"], put, 403, "foreign Origin"),
@@ -35,13 +36,27 @@ fn invalid_requests_and_foreign_pages_are_rejected_with_a_reason() {
         let response = post(&address, path, headers, body).unwrap();
         assert!(response.0 == status && response.1.contains(part), "{path} {headers:?}: {response:?}");
     }
+    let (_, renewed) = post(&address, "/v3/lease/keepalive", &[], r#"{"ID":7}'"#).unwrap();
+    assert!(renewed.contains(r#""ID":"7""#) && !renewed.contains("error"), "{renewed}");
     assert_eq!(get(&address, "/v3/kv/put").unwrap().0, 405);
-    assert!(get(&address, "/version").unwrap().1.contains(r#""etcdserver":"3.5.21""#));
+    assert!(get(&address, "/version").unwrap().1.contains(r#""etcdserver":"3.5.33""#));
     until(
         || get(&address, "/health").unwrap(),
         |health| *health == (200, "{\"health\":\"true\",\"reason\":\"\"}\n".into()),
     );
     assert_eq!(cluster.ctl().run(&["get", "a"]).code, 1, "nothing was written");
+}
+
+#[tokio::test]
+async fn a_watch_from_a_negative_revision_is_refused_and_its_stream_continues() {
+    let cluster = Cluster::start(1);
+    let watches = [-1, 0].map(|start_revision| WatchCreateRequest { start_revision, ..of_key("k") });
+    let mut watcher = Watcher::open(&connect(&cluster.address(1)).await, watches).await;
+
+    let refusal = watcher.next().await;
+    assert_eq!((refusal.created, refusal.canceled, refusal.watch_id), (true, true, -1));
+    assert_eq!(refusal.cancel_reason, "etcdserver: mvcc: required revision has been compacted");
+    assert!(!watcher.next().await.canceled);
 }
 
 #[tokio::test]

@@ -90,6 +90,8 @@ fn a_stream_has_many_watches_and_ends_with_the_server() {
     socket.expect(TEXT, r#""watch_id":"1","created":true"#);
     socket.send(TEXT, r#"{"cancel_request":{"watch_id":1}}"#);
     socket.expect(TEXT, r#""canceled":true"#);
+    // Invalid JSON ends the requests, but not the first watch.
+    socket.send(TEXT, "ping");
     socket.send(PING, "hello");
     socket.expect(PONG, "hello");
 

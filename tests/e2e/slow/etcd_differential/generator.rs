@@ -79,7 +79,7 @@ impl Generator {
             min_create_revision: revision(8),
             max_create_revision: revision(8),
             limit: self.below(5) - 1,
-            sort_order: self.below(3) as i32,
+            sort_order: self.variant(3),
             sort_target: if self.chance(3) { sort_target::KEY } else { self.below(5) as i32 },
             serializable: self.chance(3),
             keys_only: self.chance(4),
@@ -146,15 +146,15 @@ impl Generator {
         (key, if self.chance(2) { Bytes::new() } else { end })
     }
 
+    /// One of the `count` values of an enum, and sometimes an unknown one.
+    fn variant(&mut self, count: i32) -> i32 {
+        if self.chance(10) { count } else { self.below(count.into()) as i32 }
+    }
+
     fn compare(&mut self) -> Compare {
         let (key, range_end) = self.keys();
-        let compare = Compare {
-            result: self.below(4) as i32,
-            target: self.below(5) as i32,
-            key,
-            range_end,
-            ..Compare::default()
-        };
+        let compare =
+            Compare { result: self.variant(4), target: self.variant(5), key, range_end, ..Compare::default() };
         let revision = if self.chance(2) { 0 } else { self.recent() };
         match compare.target {
             compare_target::VERSION => Compare { version: self.below(4) - 1, ..compare },
