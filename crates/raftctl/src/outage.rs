@@ -3,6 +3,7 @@
 //! Only the message changes: the kind of the error, its exit code and `maybe_applied` are facts about the request.
 
 mod diagnosis;
+mod problems;
 #[cfg(test)]
 mod tests;
 mod wording;
@@ -12,6 +13,7 @@ use std::time::Duration;
 use kv_client::{Consistency, ErrorKind};
 
 pub(crate) use self::diagnosis::Outage;
+pub(crate) use self::problems::Problems;
 use crate::error::{CommandError, FailureKind};
 use crate::session::Session;
 
@@ -43,7 +45,12 @@ async fn explanation(error: &CommandError, symptom: &str, session: &Session) -> 
     }
 
     let cause = match session.survey(config.timeout.min(SURVEY_TIMEOUT)).await {
-        Ok(overview) => Outage::of(&overview)?.to_string(),
+        Ok(overview) => {
+            let outage = Outage::of(&overview)?;
+            // Only `status` has the room to say what a recovery can lose.
+            let pointer = if matches!(outage, Outage::LostData(_)) { ", or else see `status`" } else { "" };
+            format!("{outage}{pointer}")
+        }
         Err(silence) if silence.kind() == ErrorKind::Unavailable => {
             format!("{silence}; check that the servers are running{limitation}")
         }

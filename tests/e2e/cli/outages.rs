@@ -101,3 +101,48 @@ fn a_node_names_its_own_trouble() {
     let ctl = cluster.ctl_of(2).with("--timeout", "400ms");
     until(|| ctl.run(GET).text(), |answer| answer.contains("no leader is known; check that a majority of the voters"));
 }
+
+/// Waits until `status` reports a cause with these words.
+#[track_caller]
+fn status_with(ctl: &Ctl, cause: &str) -> Value {
+    until(|| ctl.run(&["status"]).done(), |status| status["problems"].to_string().contains(cause))
+}
+
+#[test]
+fn status_ends_with_the_way_out_of_a_lost_majority_and_its_price() {
+    let mut cluster = Cluster::start(3);
+    cluster.common_hash();
+    cluster.node(2).kill();
+    until(|| cluster.ctl().run(&["status"]).done(), |status| status.get("problems").is_none());
+
+    cluster.node(3).kill();
+    let status = status_with(&cluster.ctl(), "1 of 3 nodes responds");
+    assert!(status["problems"][0]["next_step"].as_str().unwrap().starts_with("start or reconnect node 2"), "{status}");
+
+    // After a restart, the survivor knows of no more commits than the empty nodes do.
+    cluster.node(1).kill();
+    assert!(cluster.ctl().run(&["status"]).text().contains("; start the nodes"));
+    cluster.node(1).start();
+    for id in [2, 3] {
+        std::fs::remove_dir_all(cluster.node(id).data()).unwrap();
+        cluster.node(id).start();
+    }
+
+    let status = status_with(&cluster.ctl(), "waiting does not help");
+    assert_eq!(status["problems"].as_array().unwrap().len(), 1, "{status}");
+    for words in ["raftd recover", "gone for good", "loses the acknowledged writes"] {
+        assert!(status["last_resort"].as_str().unwrap().contains(words), "{status}");
+    }
+    fails_with(&cluster.ctl(), GET, &["came back without the data", "see `status`"]);
+}
+
+#[test]
+fn status_explains_why_writes_are_refused() {
+    let cluster = Cluster::start_with(1, &["--quota-bytes", "1MiB"]);
+    let value = "x".repeat(100_000);
+    let mut keys = 0..;
+    let fill = || cluster.ctl().run(&["set", &keys.next().unwrap().to_string(), &value]).json();
+    until(fill, |answer| answer["error"] == "no_space");
+
+    assert_eq!(status_with(&cluster.ctl(), "is full on node 1").get("last_resort"), None);
+}

@@ -7,6 +7,7 @@ use kv_client::{ClusterStatus, LevelBlocker, LevelStatus, NodeMemory, NodeReport
 use kv_store::protocol::AnnexStatus;
 
 use crate::error::{CommandError, FailureKind};
+use crate::outage::Problems;
 use crate::output::escape::harmless;
 use crate::output::json::{Json, joined, json, optional};
 use crate::output::text::{Text, table};
@@ -46,17 +47,26 @@ impl Command for ShowStatus {
     type Report = StatusReport;
 
     async fn run(&self, session: &Session, sink: &mut dyn Sink) -> Result<StatusReport, CommandError> {
-        let overview = session.client().overview().await?;
+        let overview = session.client().overview().await.map_err(with_next_step)?;
         if let Some(note) = redis_data::too_old(&redis_data::silent_nodes(&overview)) {
             sink.send(&Note(note));
         }
+
+        let problems = Problems::of(&overview);
         let Overview { cluster, level, memory, mut redis, replication, .. } = overview;
         if !redis.values().any(AnnexStatus::is_used) {
             redis.clear();
         }
         let replication = Replication::of(replication, cluster.leader);
-        Ok(StatusReport { status: Status::of(cluster), level, memory, redis, replication })
+        Ok(StatusReport { status: Status::of(cluster), level, memory, redis, replication, problems })
     }
+}
+
+/// `status` fails only if no node responds.
+fn with_next_step(error: kv_client::Error) -> CommandError {
+    let mut error = CommandError::from(error);
+    error.message += "; start the nodes, or check the endpoints and the certificates";
+    error
 }
 
 /// The answer of `status`.
@@ -134,12 +144,13 @@ pub(crate) struct StatusReport {
     /// Likewise. Empty if the cluster has never had a Redis client.
     pub(crate) redis: BTreeMap<u64, AnnexStatus>,
     replication: Replication,
+    problems: Problems,
 }
 
 impl From<Status> for StatusReport {
     fn from(status: Status) -> Self {
-        let (level, memory, redis, replication) = Default::default();
-        Self { status, level, memory, redis, replication }
+        let (level, memory, redis, replication, problems) = Default::default();
+        Self { status, level, memory, redis, replication, problems }
     }
 }
 
@@ -164,7 +175,7 @@ impl Report for StatusReport {
         out += &self.replication.text();
         let mut rows = vec![["node", "address", "role", "term", "commit", "applied", "revision"].map(str::to_owned)];
         rows.extend(nodes.iter().map(status_row));
-        Text::out(out + &table(&rows))
+        Text::out(out + &table(&rows) + &self.problems.text())
     }
 
     fn json(&self) -> Json {
@@ -178,6 +189,7 @@ impl Report for StatusReport {
             optional("memory", Some(&self.memory).filter(|memory| !memory.is_empty())),
             optional("redis", Some(redis).filter(|redis| !redis.is_empty())),
             self.replication.json(),
+            self.problems.json(),
         ])
     }
 }

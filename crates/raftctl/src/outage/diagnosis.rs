@@ -6,6 +6,9 @@
 use kv_client::{NodeCondition, Overview};
 use kv_store::api::NodeStatus;
 
+/// How the trouble of every node without a leader begins, unless it knows more. That is a symptom, and not a cause.
+const NO_LEADER: &str = "no leader is known";
+
 /// Why a cluster cannot serve this client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Outage {
@@ -15,6 +18,8 @@ pub(crate) enum Outage {
     NotJoined { id: u64 },
     /// Too few voters respond.
     NoMajority(Attendance),
+    /// Too few voters respond with their data. The others can rejoin only through a leader.
+    LostData(Attendance),
     /// Enough voters respond, and yet there is no leader.
     NoElection(Attendance),
     /// There is a leader, but no endpoint knows it.
@@ -34,6 +39,8 @@ pub(crate) enum Outage {
 pub(crate) struct Attendance {
     pub(crate) responding: usize,
     pub(crate) silent: Vec<Member>,
+    /// Those that respond, but not from the disk with which they became members.
+    pub(crate) without_data: Vec<Member>,
     /// Whether there are other nodes, which do not count.
     pub(crate) has_others: bool,
     /// For how long no responding node has known a leader; `None` if they are too old to report it.
@@ -70,42 +77,52 @@ impl Outage {
         })
     }
 
-    fn trouble(overview: &Overview, id: u64) -> Option<Self> {
-        let text = overview.conditions.get(&id)?.trouble.clone()?;
+    /// The cause that a node knows itself.
+    pub(super) fn trouble(overview: &Overview, id: u64) -> Option<Self> {
+        let text = overview.conditions.get(&id)?.trouble.clone().filter(|text| !text.starts_with(NO_LEADER))?;
         Some(Self::Trouble { id, text })
     }
 
     fn without_leader(overview: &Overview) -> Option<Self> {
-        // A node that is behind may have an outdated configuration.
-        let (status, condition) =
-            reports(overview).max_by_key(|(status, _)| (status.cluster.is_some(), status.commit_index))?;
+        let trouble = reports(overview).find_map(|(status, _)| Self::trouble(overview, status.id));
+
+        // A node that is behind may have an outdated configuration. After a restart, its commit index may be that of an empty node.
+        let (status, condition) = reports(overview)
+            .max_by_key(|(status, _)| (status.cluster.is_some(), !status.members.is_empty(), status.commit_index))?;
         if status.members.is_empty() {
-            return Some(Self::NotJoined { id: status.id });
+            return Some(trouble.unwrap_or(Self::NotJoined { id: status.id }));
         }
 
         let sets = voter_sets(status, condition)?;
-        let attendances = sets.iter().map(|voters| Attendance::of(overview, voters));
+        let attendances = sets.iter().map(|voters| Attendance::of(overview, voters, status.cluster.as_deref()));
         let attendance = attendances.max_by_key(Attendance::shortfall)?;
 
-        if status.cluster.is_none() {
-            return Some(Self::NotFormed(attendance));
-        }
-        if attendance.shortfall() > 0 {
-            return Some(Self::NoMajority(attendance));
-        }
-
-        let corrupt = reports(overview).find(|(status, _)| matches!(&*status.role, "recovering" | "quarantined"));
-        let trouble = corrupt.and_then(|(status, _)| Self::trouble(overview, status.id));
-        Some(trouble.unwrap_or(Self::NoElection(attendance)))
+        Some(if status.cluster.is_none() {
+            Self::NotFormed(attendance)
+        } else if attendance.shortfall() == 0 {
+            trouble.unwrap_or(Self::NoElection(attendance))
+        } else if attendance.without_data.is_empty() {
+            Self::NoMajority(attendance)
+        } else {
+            Self::LostData(attendance)
+        })
     }
 }
 
 impl Attendance {
-    fn of(overview: &Overview, voters: &[u64]) -> Self {
+    fn of(overview: &Overview, voters: &[u64], cluster: Option<&str>) -> Self {
         let responds = |id: &u64| overview.conditions.contains_key(id);
+        let lacks_data = |status: &&NodeStatus| {
+            // A node that knows why it is no member has better advice.
+            let is_new = status.members.is_empty() && Outage::trouble(overview, status.id).is_none();
+            is_new || status.cluster.as_deref() != cluster || status.role == "displaced"
+        };
+        let statuses = reports(overview).map(|(status, _)| status).filter(|status| voters.contains(&status.id));
+
         Self {
             responding: voters.iter().filter(|id| responds(id)).count(),
             silent: voters.iter().filter(|id| !responds(id)).map(|id| Member::of(overview, *id)).collect(),
+            without_data: statuses.filter(lacks_data).map(|status| Member::of(overview, status.id)).collect(),
             has_others: overview.cluster.nodes.len() > voters.len(),
             leaderless_ms: overview.conditions.values().filter_map(leaderless_ms).min(),
         }
@@ -121,19 +138,19 @@ impl Attendance {
 
     /// How many more voters a majority needs.
     pub(crate) const fn shortfall(&self) -> usize {
-        self.majority().saturating_sub(self.responding)
+        self.majority().saturating_sub(self.responding - self.without_data.len())
     }
 }
 
 impl Member {
-    fn of(overview: &Overview, id: u64) -> Self {
+    pub(super) fn of(overview: &Overview, id: u64) -> Self {
         let node = overview.cluster.nodes.iter().find(|node| node.id == id);
         Self { id, address: node.and_then(|node| node.address.clone()) }
     }
 }
 
 /// The nodes that have responded.
-fn reports(overview: &Overview) -> impl Iterator<Item = (&NodeStatus, &NodeCondition)> {
+pub(super) fn reports(overview: &Overview) -> impl Iterator<Item = (&NodeStatus, &NodeCondition)> {
     overview.cluster.nodes.iter().filter_map(|node| node.status.as_ref().zip(overview.conditions.get(&node.id)))
 }
 

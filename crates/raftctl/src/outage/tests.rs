@@ -6,7 +6,7 @@ use kv_client::{ClusterStatus, NodeCondition, NodeReport, Overview, Revision};
 use kv_store::api::{MemberAddress, NodeStatus};
 use kv_store::protocol::Leaderless;
 
-use super::Outage;
+use super::{Outage, Problems};
 
 /// Five members without a leader. Node N has lost it N seconds ago.
 fn overview(responding: &[u64], voter_sets: &[&[u64]]) -> Overview {
@@ -87,4 +87,61 @@ fn a_corrupt_node_explains_why_a_majority_elects_no_leader() {
     overview.cluster.nodes[1].status.as_mut().unwrap().role = "recovering".into();
     overview.conditions.get_mut(&2).unwrap().trouble = Some("the disk has lost entries".into());
     assert_eq!(sentence(&overview), "node 2 reports that the disk has lost entries");
+}
+
+fn status_of(overview: &mut Overview, id: u64) -> &mut NodeStatus {
+    overview.cluster.nodes.iter_mut().find(|node| node.id == id).unwrap().status.as_mut().unwrap()
+}
+
+#[test]
+fn empty_disks_do_not_count_and_stopped_nodes_are_tried_first() {
+    let mut overview = overview(&[1, 2, 3, 4], &[&[1, 2, 3, 4, 5]]);
+    status_of(&mut overview, 4).members.clear();
+    assert!(sentence(&overview).contains("which is a majority"));
+
+    status_of(&mut overview, 3).members.clear();
+    assert!(sentence(&overview).ends_with("a majority needs 3; start or reconnect node 5"));
+
+    status_of(&mut overview, 2).role = "displaced".into();
+    assert!(
+        sentence(&overview)
+            .ends_with("node 2, node 3 or node 4 on the former disk if it still exists, and start node 5")
+    );
+}
+
+#[test]
+fn status_shows_the_trouble_of_any_node_and_the_nodes_to_start() {
+    let mut overview = overview(&[1, 2, 3], &[&[1, 2, 3, 4, 5]]);
+    for (id, text) in [(1, "no leader is known; check"), (2, "it is an old copy; stop it"), (3, "it is odd")] {
+        overview.conditions.get_mut(&id).unwrap().trouble = Some(text.into());
+    }
+
+    let text = Problems::of(&overview).text();
+    let expected = "cause    node 2 reports that it is an old copy\nnext     stop it\n\
+                    cause    node 3 reports that it is odd\nnext     read the log of that node\n\
+                    cause    there is no leader, and not all nodes respond\nnext     start or reconnect node 4 and node 5\n\
+                    or else  only if";
+    assert!(text.starts_with(expected), "{text}");
+}
+
+#[test]
+fn a_recovery_is_never_suggested_lightly() {
+    let mut overview = overview(&[1, 2, 3], &[&[1, 2, 3]]);
+    assert!(!Problems::of(&overview).text().contains("recover"));
+
+    overview.cluster.leader = Some(1);
+    status_of(&mut overview, 1).leader = Some(1);
+    assert_eq!(Problems::of(&overview).text(), "");
+
+    overview.conditions.get_mut(&2).unwrap().trouble = Some("the state is unusable; restore a backup".into());
+    let text = Problems::of(&overview).text();
+    assert!(text.contains("gone for good") && text.contains("loses all writes since"), "{text}");
+}
+
+#[test]
+fn status_names_a_node_of_another_cluster() {
+    let mut overview = overview(&[1, 2, 3], &[&[1, 2, 3]]);
+    status_of(&mut overview, 1).cluster = Some("d".into());
+    let text = Problems::of(&overview).text();
+    assert!(text.contains("different clusters: c has node 2 and node 3; d has node 1\n"), "{text}");
 }

@@ -1,4 +1,6 @@
 //! An outage in one line: the cause, since when, and the next step. Addresses and roles are not escaped yet.
+//!
+//! The next step follows the last semicolon, as in the troubles that nodes report.
 
 use std::fmt::{self, Display, Formatter};
 
@@ -13,6 +15,7 @@ impl Display for Outage {
                 format!("node {id} has not joined a cluster yet; list a member in --endpoints, and check `member list`")
             }
             Self::NoMajority(attendance) => no_majority(attendance),
+            Self::LostData(attendance) => lost_data(attendance),
             Self::NoElection(attendance) => no_election(attendance),
             Self::CutOff { id, role, leader, .. } if matches!(role.as_str(), "removed" | "displaced") => {
                 format!("node {id} was {role}, and the leader is {leader}; list the current members in --endpoints")
@@ -47,23 +50,49 @@ fn not_formed(attendance: &Attendance) -> String {
 }
 
 fn no_majority(attendance: &Attendance) -> String {
-    let wanted = match attendance.shortfall() {
-        1 => list(&attendance.silent, "or"),
-        all if all == attendance.silent.len() => list(&attendance.silent, "and"),
-        some => format!("{some} of {}", list(&attendance.silent, "and")),
-    };
     format!(
-        "{}, but a majority needs {}; no leader{}; start or reconnect {wanted}",
+        "{}, but a majority needs {}; no leader{}; start or reconnect {}",
         count(attendance),
         attendance.majority(),
-        duration(attendance.leaderless_ms)
+        duration(attendance.leaderless_ms),
+        some_of(&attendance.silent, attendance.shortfall())
     )
+}
+
+fn lost_data(attendance: &Attendance) -> String {
+    let Attendance { silent, without_data, .. } = attendance;
+    let next_step = match attendance.shortfall().saturating_sub(silent.len()) {
+        0 => format!("start or reconnect {}", some_of(silent, attendance.shortfall())),
+        disks => {
+            let others = if silent.is_empty() { String::new() } else { format!(", and start {}", list(silent, "and")) };
+            format!(
+                "waiting does not help, so restart {} on the former disk if it still exists{others}",
+                some_of(without_data, disks)
+            )
+        }
+    };
+
+    format!(
+        "{}, but {} came back without the data and cannot vote, and a majority needs {}; {next_step}",
+        count(attendance),
+        list(without_data, "and"),
+        attendance.majority()
+    )
+}
+
+/// `2 of node 1, node 2 and node 3`
+fn some_of(members: &[Member], wanted: usize) -> String {
+    match wanted {
+        1 => list(members, "or"),
+        all if all == members.len() => list(members, "and"),
+        some => format!("{some} of {}", list(members, "and")),
+    }
 }
 
 fn no_election(attendance: &Attendance) -> String {
     format!(
-        "{}, which is a majority, but there has been no leader{}; if that lasts, check the links between the nodes, and \
-         their disks",
+        "{}, which is a majority, but there has been no leader{}; if that lasts, check the links between the nodes, their \
+         certificates and their disks",
         count(attendance),
         duration(attendance.leaderless_ms)
     )
@@ -86,7 +115,7 @@ fn duration(lasted_ms: Option<u64>) -> String {
 }
 
 /// `node 1, node 2 or node 3`
-fn list(members: &[Member], conjunction: &str) -> String {
+pub(super) fn list(members: &[Member], conjunction: &str) -> String {
     let mut names: Vec<String> = members.iter().map(Member::to_string).collect();
     let last = names.pop().unwrap_or_default();
     if names.is_empty() { last } else { format!("{} {conjunction} {last}", names.join(", ")) }

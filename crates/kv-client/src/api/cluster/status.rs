@@ -94,6 +94,8 @@ pub struct NodeCondition {
     pub is_endpoint: bool,
     /// The members without a vote, if it reports them.
     pub learners: Option<Vec<u64>>,
+    /// Whether it rejects writes because the quota, its memory or its disk is full.
+    pub is_full: bool,
     /// Why it cannot serve its clients.
     pub trouble: Option<String>,
     /// Its wait for a leader.
@@ -405,6 +407,7 @@ impl NodeView {
     fn new(address: String, status: NodeStatus, details: Details, endpoints: &[String]) -> Self {
         let condition = NodeCondition {
             is_endpoint: endpoints.contains(&address),
+            is_full: details.notes.as_ref().is_some_and(|notes| notes.is_full),
             learners: details.notes.map(|notes| notes.learners),
             trouble: details.trouble,
             leaderless: details.leaderless,

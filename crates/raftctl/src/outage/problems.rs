@@ -1,0 +1,127 @@
+//! The last lines of `status`: everything that keeps the cluster or one of its nodes from serving, each with the next step.
+
+use std::collections::BTreeMap;
+
+use kv_client::Overview;
+
+use super::diagnosis::{Member, Outage, reports};
+use super::wording::list;
+use crate::output::escape::harmless;
+use crate::output::json::{Json, joined, json, optional};
+
+/// The way out, its condition and its price are one text, so that none is ever shown without the others.
+const LAST_RESORT: &str = "\
+only if the missing nodes or their data are gone for good, create a new cluster with `raftd recover` (docs/operate/recover.md).
+That loses the acknowledged writes that only they had; restoring a backup loses all writes since the backup.
+Keep the missing nodes from starting on their old data afterwards, or there will be two clusters.";
+
+/// Empty while all is well.
+#[derive(Debug, Default)]
+pub(crate) struct Problems {
+    found: Vec<Problem>,
+    may_need_recovery: bool,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+struct Problem {
+    cause: String,
+    next_step: String,
+}
+
+impl Problems {
+    pub(crate) fn of(overview: &Overview) -> Self {
+        let outage = Outage::of(overview);
+        let has_leader = overview.cluster.leader.is_some();
+        let troubles: Vec<Outage> =
+            overview.conditions.keys().filter_map(|id| Outage::trouble(overview, *id)).collect();
+
+        let mut found = Vec::from_iter(several_clusters(overview));
+        found.extend(outage.iter().filter(|outage| !troubles.contains(outage)).map(Problem::of));
+        found.extend(troubles.iter().map(Problem::of));
+        found.extend(full_nodes(overview));
+
+        // The other diagnoses already name the nodes to start.
+        if !has_leader && matches!(outage, None | Some(Outage::Trouble { .. } | Outage::NoElection(_))) {
+            found.extend(silent_nodes(overview));
+        }
+        if !has_leader && found.is_empty() {
+            found.push(Problem::new("no node knows a leader", "if that lasts, read the logs of the nodes"));
+        }
+
+        let lacks_majority = matches!(outage, Some(Outage::NoMajority(_) | Outage::LostData(_)));
+        let is_blocked = !has_leader && !troubles.is_empty();
+        let is_advised = found.iter().any(Problem::advises_recovery);
+        Self { found, may_need_recovery: lacks_majority || is_blocked || is_advised }
+    }
+
+    /// The lines for `status`.
+    pub(crate) fn text(&self) -> String {
+        let mut text = String::new();
+        for Problem { cause, next_step } in &self.found {
+            text += &format!("cause    {}\nnext     {}\n", harmless(cause), harmless(next_step));
+        }
+        if self.may_need_recovery {
+            text += &format!("or else  {}\n", LAST_RESORT.replace('\n', "\n         "));
+        }
+        text
+    }
+
+    /// The fields for `status`.
+    pub(crate) fn json(&self) -> Json {
+        let object = |Problem { cause, next_step }: &Problem| json!({"cause": cause, "next_step": next_step});
+        let problems: Vec<Json> = self.found.iter().map(object).collect();
+        joined([
+            optional("problems", Some(problems).filter(|problems| !problems.is_empty())),
+            optional("last_resort", self.may_need_recovery.then(|| LAST_RESORT.replace('\n', " "))),
+        ])
+    }
+}
+
+impl Problem {
+    fn new(cause: &str, next_step: &str) -> Self {
+        Self { cause: cause.to_owned(), next_step: next_step.to_owned() }
+    }
+
+    fn of(outage: &Outage) -> Self {
+        let sentence = outage.to_string();
+        let (cause, next_step) = sentence.rsplit_once("; ").unwrap_or((&sentence, "read the log of that node"));
+        Self::new(cause, next_step)
+    }
+
+    /// A node's own advice is too short to say what a recovery can lose.
+    fn advises_recovery(&self) -> bool {
+        ["recover`", "restore a backup"].iter().any(|words| self.next_step.contains(words))
+    }
+}
+
+/// After a restore or a recovery, a node of the old cluster may still be running.
+fn several_clusters(overview: &Overview) -> Option<Problem> {
+    let mut clusters: BTreeMap<&str, Vec<Member>> = BTreeMap::new();
+    for (status, _) in reports(overview) {
+        if let Some(cluster) = &status.cluster {
+            clusters.entry(cluster).or_default().push(Member::of(overview, status.id));
+        }
+    }
+
+    let parts = Vec::from_iter(clusters.iter().map(|(cluster, nodes)| format!("{cluster} has {}", list(nodes, "and"))));
+    let cause = format!("the nodes belong to different clusters: {}", parts.join("; "));
+    let next_step = "check --endpoints; after a restore, stop the nodes of the old cluster, move their data aside, and add them again";
+    (parts.len() > 1).then(|| Problem::new(&cause, next_step))
+}
+
+fn full_nodes(overview: &Overview) -> Option<Problem> {
+    let full = reports(overview).filter(|(_, condition)| condition.is_full);
+    let nodes = Vec::from_iter(full.map(|(status, _)| Member::of(overview, status.id)));
+
+    let cause = format!("the quota, the memory or the disk is full on {}", list(&nodes, "and"));
+    let next_step = "see which in `top`; then delete keys, raise the quota or the memory, or free disk space";
+    (!nodes.is_empty()).then(|| Problem::new(&cause, next_step))
+}
+
+fn silent_nodes(overview: &Overview) -> Option<Problem> {
+    let silent = overview.cluster.nodes.iter().filter(|node| node.status.is_none());
+    let nodes = Vec::from_iter(silent.map(|node| Member::of(overview, node.id)));
+
+    let next_step = format!("start or reconnect {}", list(&nodes, "and"));
+    (!nodes.is_empty()).then(|| Problem::new("there is no leader, and not all nodes respond", &next_step))
+}
