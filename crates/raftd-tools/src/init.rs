@@ -10,6 +10,7 @@ mod authority;
 mod files;
 mod flags;
 pub mod hash_file;
+mod nodes;
 mod plan;
 mod renewal;
 mod variables;
@@ -25,8 +26,8 @@ use self::authority::{Authority, Subject, random_bytes};
 use self::files::Files;
 pub use self::flags::InitFlags;
 use self::plan::Plan;
-use self::variables::shell_word;
 use crate::error::ToolError;
+use crate::shell;
 
 const PLAN_FILE: &str = "ca/cluster.toml";
 const PASSWORD_FILE: &str = "ca/root-password";
@@ -40,11 +41,18 @@ pub fn run(flags: &InitFlags) -> Result<String, ToolError> {
     if !flags.nodes.is_empty() {
         return Cluster::new(root, flags)?.write();
     }
+
     let cluster = Cluster::read(root)?;
-    match (&flags.add_node, &flags.add_client) {
-        (Some(address), _) => cluster.add_node(address),
-        (None, Some(user)) => cluster.add_client(user),
-        (None, None) => cluster.renew(&flags.add_name),
+    if let Some(address) = &flags.add_node {
+        cluster.add_node(address)
+    } else if let Some((id, address)) = &flags.move_node {
+        cluster.move_node(*id, address)
+    } else if let Some(id) = flags.remove_node {
+        cluster.remove_node(id)
+    } else if let Some(user) = &flags.add_client {
+        cluster.add_client(user)
+    } else {
+        cluster.renew(&flags.add_name)
     }
 }
 
@@ -98,23 +106,6 @@ impl Cluster {
         Ok(report)
     }
 
-    fn add_node(mut self, address: &HostPort) -> Result<String, ToolError> {
-        let id = self.plan.add_node(address)?;
-        let mut files = Files::default();
-        self.node_files(id, address, &mut files)?;
-        let mut changed = Files::default();
-        changed.add(self.root.join(PLAN_FILE), self.plan.to_toml()?);
-        let updated = self.update_endpoints(&mut changed)?;
-        files.create()?;
-        changed.replace()?;
-
-        let settings = self.shown(&format!("{id}/raftd.toml"));
-        Ok(format!(
-            "{updated}Copy the folder to its machine, start the node, and add it:\n  raftd --config {settings}\n  \
-             raftctl member add {id}={address} --wait\n"
-        ))
-    }
-
     fn add_client(&self, user: &str) -> Result<String, ToolError> {
         let mut files = Files::default();
         self.client_files(&self.root.join("clients").join(user), user, &mut files)?;
@@ -134,13 +125,13 @@ impl Cluster {
         Ok([(self.root.join("admin"), "root".to_owned())].into_iter().chain(added).collect())
     }
 
-    /// Adds each client's `env` that lacks a node. Returns the lines for the report.
-    fn update_endpoints(&self, files: &mut Files) -> Result<String, ToolError> {
+    /// Adds each client's `env` that still has the `former` endpoints. Returns the lines for the report.
+    fn update_endpoints(&self, former: &[String], files: &mut Files) -> Result<String, ToolError> {
         let mut report = String::new();
         let paths = self.clients()?.into_iter().map(|(folder, _)| folder.join("env"));
         for path in paths.filter(|path| path.exists()) {
             let content = files::read(&path)?;
-            match variables::with_all_nodes(&self.plan, &content) {
+            match variables::with_all_nodes(&self.plan, former, &content) {
                 Some(updated) if updated == content => {}
                 Some(updated) => {
                     report += &format!("updated the endpoints in {}; do the same in its copies\n", path.display());
@@ -178,6 +169,6 @@ impl Cluster {
     }
 
     fn shown(&self, name: &str) -> String {
-        shell_word(&self.root.join(name).to_string_lossy())
+        shell::path(&self.root.join(name))
     }
 }

@@ -24,6 +24,7 @@ pub mod marker;
 #[doc(hidden)]
 pub mod offline;
 pub mod other_machine;
+mod shell;
 
 pub use error::error_line;
 pub use offline::flags::{LogFlags, RecoverFlags, ReplayFlags, RestoreFlags, Show, VerifyFlags};

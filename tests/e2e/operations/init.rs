@@ -170,14 +170,67 @@ fn a_mistake_is_named_and_changes_nothing() {
     refuses("--nodes 0.0.0.0", "0.0.0.0");
     refuses("--nodes ::1", "brackets");
     refuses("--nodes a --names b:1", "without a port");
+    refuses("--nodes a,b,c,d,e,f,g,h,i,j", "at most 9");
 
     output_of(&mut init(root, "--nodes a"));
     refuses("--nodes b", "already exists");
     refuses("--add-node A.", "is node 1");
+    refuses("--remove-node 1", "the only node");
+    refuses("--remove-node 0", "does not exist");
+    refuses("--move-node 2=b", "the nodes are 1=a:7001");
+    refuses("--move-node b", "ID=HOST");
+    refuses("--move-node 2=a", "is node 1");
     refuses("--add-client ../1", "letters, digits");
     refuses("--renew --names b", "cannot be used with");
     fs::remove_dir_all(root.join("1")).unwrap();
     refuses("--nodes b,c", "already exists");
     fs::copy(root.join("ca/peer-ca.pem"), root.join("ca/ca.pem")).unwrap();
     refuses("--renew", "did not make it");
+}
+
+#[test]
+fn moves_and_removals_reach_every_file_and_keep_edits() {
+    let home = folder();
+    let run = |flags| output_of(&mut init(home.path(), flags));
+    let read = |name| fs::read_to_string(home.path().join(name)).unwrap();
+    run("--nodes a,ba,c");
+    run("--add-node d");
+    fs::write(home.path().join("1/raftd.toml"), read("1/raftd.toml") + "audit-log = true\n").unwrap();
+
+    assert!(!run("--move-node 1=[2001:db8::1]:7002").contains("edited"));
+    assert!(!run("--move-node 4=e").contains("edited"));
+    run("--remove-node 3");
+    for (file, expected) in [
+        ("1/raftd.toml", "listen = \"[::]:7002\"\nadvertise = \"[2001:db8::1]:7002\""),
+        ("1/raftd.toml", "audit-log = true"),
+        ("2/raftd.toml", r#"["1=[2001:db8::1]:7002", "2=ba:7001", "#),
+        ("4/raftd.toml", "advertise-peer = \"e:7001\"\njoin = [\"[2001:db8::1]:7002\", \"ba:7001\""),
+        ("admin/env", "='[2001:db8::1]:7002,ba:7001,e:7001'\n"),
+    ] {
+        assert!(read(file).contains(expected), "{}", read(file));
+    }
+
+    let renewal = run("--renew");
+    let hosts = Vec::from_iter(renewal.split(' ').filter_map(|word| word.strip_prefix("root@")));
+    assert_eq!(hosts, ["2001:db8::1", "ba", "e"]);
+    assert!(run("--add-node c").contains("member add 5=c:7001"));
+
+    fs::write(home.path().join("2/raftd.toml"), read("2/raftd.toml").replace("0.0.0.0", "10.0.0.2")).unwrap();
+    assert!(run("--move-node 2=f").contains("2/raftd.toml, which were edited"));
+}
+
+#[test]
+fn nodes_beyond_nine_voters_are_learners_up_to_their_own_limit() {
+    let home = folder();
+    output_of(&mut init(home.path(), "--nodes a,b,c,d,e,f,g,h,i"));
+    for id in 10..=18 {
+        let advice = output_of(&mut init(home.path(), &format!("--add-node n{id}")));
+        assert!(advice.contains("learner") && !advice.contains("--wait"), "{advice}");
+    }
+    assert_eq!(init(home.path(), "--add-node n19").output().unwrap().status.code(), Some(2));
+
+    let list = Vec::from_iter((1..=10).map(|id| format!("{id}=n{id}:7001"))).join(",");
+    let checked =
+        output_of(raftd().current_dir(&home).args(["--check-config", "--config=1/raftd.toml", "--cluster", &list]));
+    assert!(checked.contains("at most 9 voters"), "{checked}");
 }

@@ -10,7 +10,7 @@ use raftd_syntax::{AddressError, HostPort, Problem};
 const DEFAULT_PORT: u16 = 7001;
 /// The limit of a common name (RFC 5280).
 const MAX_USER_BYTES: usize = 64;
-const LATER_ACTIONS: [&str; 4] = ["add_node", "add_name", "add_client", "renew"];
+const LATER_ACTIONS: [&str; 6] = ["add_node", "move_node", "remove_node", "add_name", "add_client", "renew"];
 
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("action").required(true))]
@@ -30,6 +30,12 @@ pub struct InitFlags {
     /// Write the folder of a further node
     #[arg(long, group = "action", value_name = "HOST[:PORT]", value_parser = parse_node)]
     pub(super) add_node: Option<HostPort>,
+    /// Give a node a new address, in its certificates and in all settings
+    #[arg(long, group = "action", value_name = "ID=HOST[:PORT]", value_parser = parse_move)]
+    pub(super) move_node: Option<(usize, HostPort)>,
+    /// Leave a removed node out of the clients' endpoints and of renewals
+    #[arg(long, group = "action", value_name = "ID", value_parser = parse_id)]
+    pub(super) remove_node: Option<usize>,
     /// Write the folder of a client, with a certificate for this user
     #[arg(long, group = "action", value_name = "USER", value_parser = parse_user)]
     pub(super) add_client: Option<String>,
@@ -50,6 +56,15 @@ fn parse_node(text: &str) -> Result<HostPort, Problem> {
         Err(Problem::Address(AddressError::MissingPort { .. })) => parse_destination(&format!("{text}:{DEFAULT_PORT}")),
         parsed => parsed,
     }
+}
+
+fn parse_id(text: &str) -> Result<usize, Problem> {
+    text.parse().map_err(|_| Problem::Expected("the ID of a node, such as 3"))
+}
+
+fn parse_move(text: &str) -> Result<(usize, HostPort), Problem> {
+    let (id, address) = text.split_once('=').ok_or(Problem::Expected("ID=HOST[:PORT], such as 3=10.0.0.5"))?;
+    Ok((parse_id(id)?, parse_node(address)?))
 }
 
 fn parse_name(text: &str) -> Result<String, &'static str> {
@@ -79,6 +94,6 @@ fn parse_user(text: &str) -> Result<String, &'static str> {
 }
 
 /// Whether `text` consists of ASCII letters, digits and these signs.
-pub(super) fn has_only(text: &str, signs: &str) -> bool {
+fn has_only(text: &str, signs: &str) -> bool {
     text.chars().all(|character| character.is_ascii_alphanumeric() || signs.contains(character))
 }

@@ -1,5 +1,8 @@
 //! What was chosen for a cluster, and the settings of its nodes that follow from it.
 
+use std::collections::BTreeSet;
+
+use raft_core::{MAX_LEARNERS, MAX_VOTERS};
 use raftd_syntax::lists::{parse_destination, parse_members};
 use raftd_syntax::{HostPort, Problem};
 use serde::{Deserialize, Serialize};
@@ -15,6 +18,8 @@ pub(super) struct Plan {
     nodes: Vec<Address>,
     /// So many nodes form the cluster. The others join it.
     founders: usize,
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    removed: BTreeSet<usize>,
     names: Vec<String>,
     pub(super) data_dir: String,
 }
@@ -39,9 +44,17 @@ impl From<Address> for String {
 
 impl Plan {
     pub(super) fn new(flags: &InitFlags) -> Result<Self, ToolError> {
+        if flags.nodes.len() > MAX_VOTERS {
+            return Err(ToolError::Usage(format!(
+                "--nodes: {} voters are too many; a cluster has at most {MAX_VOTERS}, usually 3 or 5; add read replicas with --add-node",
+                flags.nodes.len()
+            )));
+        }
+
         let plan = Self {
             nodes: flags.nodes.iter().cloned().map(Address).collect(),
             founders: flags.nodes.len(),
+            removed: BTreeSet::new(),
             names: flags.names.clone(),
             data_dir: flags.data_dir.clone(),
         };
@@ -53,19 +66,66 @@ impl Plan {
         toml::to_string(self).map_err(ToolError::failed)
     }
 
-    pub(super) fn nodes(&self) -> impl Iterator<Item = (usize, &HostPort)> {
+    fn all_nodes(&self) -> impl Iterator<Item = (usize, &HostPort)> {
         (1..).zip(self.nodes.iter().map(|address| &address.0))
+    }
+
+    /// The nodes that were not removed.
+    pub(super) fn nodes(&self) -> impl Iterator<Item = (usize, &HostPort)> {
+        self.all_nodes().filter(|(id, _)| !self.removed.contains(id))
+    }
+
+    fn node_at(&self, address: &HostPort) -> Option<usize> {
+        self.nodes().find(|(_, known)| is_same(known, address)).map(|(id, _)| id)
+    }
+
+    fn address_mut(&mut self, id: usize) -> Result<&mut HostPort, ToolError> {
+        let known = Vec::from_iter(self.nodes().map(|(id, address)| format!("{id}={address}"))).join(", ");
+        let position = id.checked_sub(1).filter(|_| !self.removed.contains(&id));
+        match position.and_then(|position| self.nodes.get_mut(position)) {
+            Some(Address(address)) => Ok(address),
+            None => Err(ToolError::Usage(format!("node {id} does not exist; the nodes are {known}"))),
+        }
     }
 
     /// Returns its ID.
     pub(super) fn add_node(&mut self, address: &HostPort) -> Result<usize, ToolError> {
-        if let Some((id, _)) = self.nodes().find(|(_, known)| is_same(known, address)) {
+        if let Some(id) = self.node_at(address) {
             return Err(ToolError::Usage(format!(
                 "{address} is node {id}; a machine that replaces it takes the same folder"
             )));
         }
+        if self.nodes().count() >= MAX_VOTERS + MAX_LEARNERS {
+            return Err(ToolError::Usage(format!(
+                "a cluster has at most {MAX_VOTERS} voters and {MAX_LEARNERS} learners; use --remove-node for a former member first"
+            )));
+        }
+
         self.nodes.push(Address(address.clone()));
         Ok(self.nodes.len())
+    }
+
+    /// Returns its former address.
+    pub(super) fn move_node(&mut self, id: usize, address: &HostPort) -> Result<HostPort, ToolError> {
+        if let Some(other) = self.node_at(address).filter(|other| *other != id) {
+            return Err(ToolError::Usage(format!("{address} is node {other}; choose another host or port")));
+        }
+
+        let former = std::mem::replace(self.address_mut(id)?, address.clone());
+        parse_members(&self.members().join(","))
+            .map_err(|problem| ToolError::Usage(format!("--move-node: {problem}")))?;
+        Ok(former)
+    }
+
+    /// Returns its address.
+    pub(super) fn remove_node(&mut self, id: usize) -> Result<HostPort, ToolError> {
+        let address = self.address_mut(id)?.clone();
+        if self.nodes().count() == 1 {
+            return Err(ToolError::Usage(format!("node {id} is the only node; use --add-node first, or --move-node")));
+        }
+
+        self.removed.insert(id);
+        Ok(address)
     }
 
     pub(super) fn add_names(&mut self, names: &[String]) {
@@ -88,7 +148,8 @@ impl Plan {
         let peers = if id <= self.founders {
             format!("cluster = {}", Value::from(self.members()))
         } else {
-            let earlier: Vec<_> = self.endpoints().take(id - 1).collect();
+            let earlier: Vec<_> =
+                self.nodes().filter(|(other, _)| *other < id).map(|(_, address)| address.to_string()).collect();
             format!("advertise-peer = \"{address}\"\njoin = {}", Value::from(earlier))
         };
         format!(
@@ -119,12 +180,13 @@ keep-log = "1GiB"
         )
     }
 
+    /// Removed nodes stay in this list: a node that lists only itself would form a new cluster after the loss of its disk.
     fn members(&self) -> Vec<String> {
-        self.nodes().take(self.founders).map(|(id, address)| format!("{id}={address}")).collect()
+        self.all_nodes().take(self.founders).map(|(id, address)| format!("{id}={address}")).collect()
     }
 
-    pub(super) fn endpoints(&self) -> impl Iterator<Item = String> {
-        self.nodes().map(|(_, address)| address.to_string())
+    pub(super) fn endpoints(&self) -> Vec<String> {
+        self.nodes().map(|(_, address)| address.to_string()).collect()
     }
 }
 
@@ -134,7 +196,7 @@ fn is_same(one: &HostPort, other: &HostPort) -> bool {
 
 /// A node cannot always listen where others reach it: clouds translate addresses, and Debian resolves a machine's own name to
 /// a loopback address.
-fn listen_address(address: &HostPort) -> String {
+pub(super) fn listen_address(address: &HostPort) -> String {
     if address.is_loopback() {
         return address.to_string();
     }

@@ -48,11 +48,12 @@ impl Cluster {
         }
 
         let Renewal { mut files, report, copying } = renewal;
-        let updated = self.update_endpoints(&mut files)?;
+        let updated = self.update_endpoints(&self.plan.endpoints(), &mut files)?;
         files.replace()?;
         Ok(format!(
             "{report}{updated}Give each client its client.pem. Copy the nodes' files so that the server can read them; \
-             with the package:\n{copying}Servers load them within ten seconds, without a restart.\n"
+             with the package:\n{copying}Servers load them within ten seconds, without a restart.\n\
+             Skip any host that is no longer a member, and run --remove-node for it.\n"
         ))
     }
 
@@ -80,7 +81,8 @@ impl Cluster {
         }
 
         let source = self.shown(&id.to_string());
-        let host = address.host();
+        // ssh takes an IPv6 address without brackets.
+        let host = address.host().replace(['[', ']'], "");
         // Files that only root can read would leave the server with its old certificates.
         let unpack = format!("cd /etc/raftd && tar -xof - && chown raftd {RENEWED}");
         renewal.copying += &format!("  (cd {source} && tar -cf - {RENEWED}) | ssh root@{host} '{unpack}'\n");

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use raft_core::NodeId;
+use raft_core::{MAX_VOTERS, NodeId};
 use raftd_syntax::HostPort;
 
 use super::network::NetworkConfig;
@@ -59,6 +59,11 @@ pub enum Warning {
         /// The address at which peers need no certificate, if there is one.
         open_to_peers: Option<HostPort>,
     },
+    /// `--cluster` lists more nodes than may vote. That is valid, because the list of a formed cluster may include learners.
+    TooManyVoters {
+        /// The number of nodes in the list.
+        members: usize,
+    },
 }
 
 impl fmt::Display for Warning {
@@ -93,6 +98,11 @@ impl fmt::Display for Warning {
                 "{members} members tolerate no more failures than {}; use an odd number",
                 members.saturating_sub(1)
             ),
+            Self::TooManyVoters { members } => write!(
+                f,
+                "--cluster lists {members} nodes, but at most {MAX_VOTERS} voters are supported; form the cluster with 3 or 5, and \
+                 add the others as learners"
+            ),
             Self::PeerPortDiffers { address, listen } => write!(
                 f,
                 "peers dial this node at {address}, but it listens for them on {listen}; this works only behind a proxy or port mapping"
@@ -114,7 +124,9 @@ impl fmt::Display for Warning {
 pub(super) fn all(settings: &Settings, network: &NetworkConfig) -> Vec<Warning> {
     let mut warnings = exposure(settings, network);
     if let Some(cluster) = &settings.cluster {
-        if cluster.len().is_multiple_of(2) {
+        if cluster.len() > MAX_VOTERS {
+            warnings.push(Warning::TooManyVoters { members: cluster.len() });
+        } else if cluster.len().is_multiple_of(2) {
             warnings.push(Warning::EvenCluster { members: cluster.len() });
         }
         // Once every peer has its address, further ones are not typos: they are for nodes that join later.
