@@ -6,6 +6,7 @@ pub mod flags;
 mod log;
 mod new_cluster;
 pub(crate) mod output;
+mod ownership;
 mod recover;
 mod replay;
 mod restore;
@@ -18,22 +19,37 @@ use raft_core::{Entry, LogIndex, Payload};
 use raft_node::{SnapshotWorker, StateMachine};
 use raft_storage::{Contents, FsDisk, LogStream, stream_log};
 
-use self::flags::Tool;
+use self::flags::{AllRecoverFlags, AllRestoreFlags, Tool};
 pub(crate) use self::log::SubjectField;
+use self::new_cluster::FirstNode;
+pub use self::new_cluster::NodeSettings;
 pub(crate) use self::new_cluster::summary;
 use self::output::note;
 pub use self::output::to_stdout;
 use crate::error::ToolError;
 
-/// Runs an offline tool.
-pub fn run(tool: &Tool) -> Result<(), ToolError> {
+/// Runs an offline tool. `load` reads a configuration file, whose format only the server knows.
+pub fn run<E: From<ToolError>>(tool: &Tool, load: impl FnOnce(&Path) -> Result<NodeSettings, E>) -> Result<(), E> {
     match tool {
-        Tool::Log(flags) => log::run(flags),
-        Tool::Replay(flags) => replay::run(flags),
-        Tool::Verify(flags) => verify::run(flags),
-        Tool::Restore(flags) => restore::run(flags),
-        Tool::Recover(flags) => recover::run(flags),
+        Tool::Log(flags) => log::run(flags)?,
+        Tool::Replay(flags) => replay::run(flags)?,
+        Tool::Verify(flags) => verify::run(flags)?,
+        Tool::Restore(AllRestoreFlags::Explicit(flags)) => {
+            restore::run(&flags.from, &FirstNode::new(&flags.data_dir, flags.id, &flags.cluster)?)?;
+        }
+        Tool::Restore(AllRestoreFlags::Configured { from, config }) => {
+            restore::run(from, &FirstNode::configured(config, load(config)?)?)?;
+        }
+        Tool::Recover(request @ AllRecoverFlags { flags, config, .. }) => {
+            let node = match (config, &flags.into, flags.id, &flags.cluster) {
+                (Some(config), ..) if flags.yes => Some(FirstNode::configured(config, load(config)?)?),
+                (None, Some(into), Some(id), Some(cluster)) if flags.yes => Some(FirstNode::new(into, id, cluster)?),
+                _ => None,
+            };
+            recover::run(request, node)?;
+        }
     }
+    Ok(())
 }
 
 /// Applies an entry as the running node did.

@@ -22,7 +22,7 @@ use std::ffi::OsString;
 use raftd_tools::{archive, init, offline};
 
 use self::cli::{Invocation, ServerFlags};
-use crate::config::{Inputs, Loaded, etcd};
+use crate::config::{Inputs, Loaded, SettingFlags, etcd};
 use crate::exit::{ExitStatus, RunError, report};
 use crate::net::Tls;
 use crate::{data_dir, logging, server};
@@ -66,7 +66,9 @@ fn run(
             }
         }
         Invocation::Init(flags) => print(&init::run(&flags)?),
-        Invocation::Offline(tool) => Ok(offline::run(&tool)?),
+        Invocation::Offline(tool) => offline::run(&tool, |file| {
+            node_settings(&Inputs::new(SettingFlags::default(), Some(file.to_owned()), variables))
+        }),
         Invocation::Archive(flags) => {
             if flags.is_daemon() {
                 logging::start(logging::LogFormat::Pretty)?;
@@ -89,6 +91,21 @@ fn check(inputs: &Inputs) -> Result<(), RunError> {
     let mut text = loaded.to_toml();
     text.extend(Tls::load(&loaded.config)?.warnings().iter().map(|warning| format!("# warning: {warning}\n")));
     print(&text)
+}
+
+/// Reads the settings as the server will when it starts on the restored directory.
+fn node_settings(inputs: &Inputs) -> Result<offline::NodeSettings, RunError> {
+    let config = inputs.load()?.config;
+    let Some(address) = config.settings().peer_address().filter(|address| address.port() != 0) else {
+        return Err(RunError::Usage(
+            "the settings have no address at which peers reach this node; set advertise-peer".to_owned(),
+        ));
+    };
+    Ok(offline::NodeSettings {
+        data_dir: config.data_dir().to_owned(),
+        id: config.id(),
+        peer_address: address.to_string(),
+    })
 }
 
 fn print(text: &str) -> Result<(), RunError> {

@@ -213,3 +213,28 @@ fn invalid_backups_are_rejected_and_files_are_not_overwritten() {
     let two = ["restore", "--from", name, "--data-dir", "x", "--id", "1", "--cluster", "1=a:1,2=b:1"];
     assert!(run(&two).stderr.contains("node 1 is the only member at first"));
 }
+
+#[test]
+fn a_configuration_file_describes_the_restored_node_and_excludes_the_flags() {
+    let cluster = Cluster::start(1);
+    let [backup, config] = ["backup", "node 7.toml"].map(|name| cluster.folder().join(name).display().to_string());
+    done(&cluster.ctl(), "set color green");
+    cluster.ctl().run(&["backup", &backup]).done();
+    let restore = |listen: &str, more: &[&str]| {
+        std::fs::write(&config, format!("relative-to-file = true\nid = 7\ndata-dir = 'n7'\nlisten = '{listen}'"))
+            .unwrap();
+        run(&[&["restore", "--from", &backup, "--config", &config], more].concat())
+    };
+
+    assert_eq!(run(&["restore", "--from", &backup]).code, 2);
+    assert_eq!(restore(&cluster.address(7), &["--id", "8"]).code, 2);
+    assert!(restore("127.0.0.1:0", &[]).stderr.contains("set advertise-peer"));
+
+    let restored = restore(&cluster.address(7), &[]);
+    assert!(restored.stdout.contains(&format!("raftd --config '{config}'")), "{}{}", restored.stdout, restored.stderr);
+    assert!(restore(&cluster.address(7), &[]).stderr.contains("is not empty"));
+
+    let (_node, ctl) = start_node_7(&cluster);
+    assert_eq!(done(&ctl, "get color")["value"], "green");
+    assert_eq!(done(&ctl, "member list")["members"][0]["peer_addr"], cluster.address(7));
+}

@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-use clap::{Args, Subcommand};
+use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, Subcommand, value_parser};
 use raft_core::{LogIndex, LogPosition, Term};
 
 /// A subcommand: an offline tool.
@@ -25,12 +25,14 @@ pub enum Tool {
     Verify(VerifyFlags),
     /// Create a new cluster of one node from a backup
     ///
-    /// Add the other nodes as to any cluster: start each with --join, then run `raftctl member add`. The nodes of the
-    /// old cluster cannot join by accident.
-    Restore(RestoreFlags),
-    /// Report what stopped, corrupt nodes still hold between them, and start a new cluster from it
+    /// Start the node with its usual settings. Then add the other nodes one at a time: start each with an empty data
+    /// directory, and run `raftctl member add`. The nodes of the old cluster cannot join by accident.
+    #[command(override_usage = "raftd restore --from <FILE> --config <FILE.toml>\n       \
+                                raftd restore --from <FILE> --data-dir <DIR> --id <N> --cluster <N=HOST:PORT>")]
+    Restore(AllRestoreFlags),
+    /// Report what stopped nodes still hold between them, and start a new cluster from it
     ///
-    /// Needed only if at least half of the nodes have lost the same entries; otherwise the nodes repair themselves.
+    /// Needed only if at least half of the nodes are gone for good, or have lost their disks or the same entries.
     /// Reads the data directories of all stopped nodes and changes nothing in them. Without --yes it only reports what
     /// they hold and what could be lost.
     Recover(AllRecoverFlags),
@@ -75,6 +77,45 @@ pub struct RestoreFlags {
     pub cluster: String,
 }
 
+/// The two forms of `raftd restore`. The released [`RestoreFlags`] cannot express the second one.
+#[derive(Debug)]
+pub enum AllRestoreFlags {
+    Explicit(RestoreFlags),
+    Configured { from: PathBuf, config: PathBuf },
+}
+
+impl Args for AllRestoreFlags {
+    fn augment_args(command: Command) -> Command {
+        // A flag is not required if it conflicts with one that is given.
+        let config = Arg::new("config")
+            .long("config")
+            .value_name("FILE.toml")
+            .value_parser(value_parser!(PathBuf))
+            .conflicts_with_all(["data_dir", "id", "cluster"])
+            .help("Configuration file of the new node, instead of --data-dir, --id and --cluster");
+        RestoreFlags::augment_args(command).arg(config)
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        Self::augment_args(command)
+    }
+}
+
+impl FromArgMatches for AllRestoreFlags {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let path = |name| matches.get_one::<PathBuf>(name).cloned();
+        match path("from").zip(path("config")) {
+            Some((from, config)) => Ok(Self::Configured { from, config }),
+            None => RestoreFlags::from_arg_matches(matches).map(Self::Explicit),
+        }
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        *self = Self::from_arg_matches(matches)?;
+        Ok(())
+    }
+}
+
 /// The flags of `raftd recover`.
 #[derive(Debug, Args)]
 pub struct RecoverFlags {
@@ -100,6 +141,9 @@ pub struct RecoverFlags {
 pub struct AllRecoverFlags {
     #[command(flatten)]
     pub flags: RecoverFlags,
+    /// Configuration file of the new node, instead of --into, --id and --cluster
+    #[arg(long, value_name = "FILE.toml", conflicts_with_all = ["into", "id", "cluster"])]
+    pub config: Option<PathBuf>,
     /// Branch to use if the nodes hold several, named by its last entry; without --yes, print the writes in it
     #[arg(long, value_name = "INDEX@TERM", value_parser = parse_position)]
     pub branch: Option<LogPosition>,

@@ -16,9 +16,10 @@ use raft_storage::{FsDisk, FsFile, NewCluster, OpenError, Options, SnapshotError
 use raftd_syntax::lists::parse_members;
 use redis_state::usage::Summary;
 
-use super::output::progress;
+use super::output::{note, progress};
+use super::ownership::{Ownership, has_files_of_root};
 use crate::error::ToolError;
-use crate::marker;
+use crate::{marker, shell};
 
 /// The size of one write of the state.
 const CHUNK_BYTES: usize = 1 << 20;
@@ -27,12 +28,22 @@ const TERM: Term = Term(1);
 /// The start of 2020, after that of 1970. Microseconds since then stay below 2^53, which JSON holds exactly, until 2305.
 const CLOCK_ORIGIN: Duration = Duration::from_secs(1_577_836_800);
 
+/// What a configuration file says about a node.
+#[derive(Debug)]
+pub struct NodeSettings {
+    pub data_dir: PathBuf,
+    pub id: NodeId,
+    pub peer_address: String,
+}
+
 /// The only member of the new cluster.
 pub(crate) struct FirstNode {
     directory: PathBuf,
     id: NodeId,
     /// Its address for peers.
     address: String,
+    /// Its configuration file, if the operator has named it.
+    config: Option<PathBuf>,
 }
 
 impl FirstNode {
@@ -49,16 +60,26 @@ impl FirstNode {
             ))
         })?;
         check_empty(directory)?;
-        Ok(Self { directory: directory.to_owned(), id, address: address.to_string() })
+        Ok(Self { directory: directory.to_owned(), id, address: address.to_string(), config: None })
+    }
+
+    /// Checks that the directory in the settings of the file `config` is empty.
+    pub(crate) fn configured(config: &Path, settings: NodeSettings) -> Result<Self, ToolError> {
+        let NodeSettings { data_dir, id, peer_address } = settings;
+        check_empty(&data_dir)?;
+        Ok(Self { directory: data_dir, id, address: peer_address, config: Some(config.to_owned()) })
     }
 
     /// Creates the data directory. No server starts on an interrupted restore.
     pub(crate) fn create(&self, machine: &mut KvMachine, index: LogIndex) -> Result<ClusterId, ToolError> {
         machine.raise_feature_level(kv_store::FEATURE_LEVEL);
         machine.begin_new_history_at(clock());
+
+        let ownership = Ownership::find(&self.directory, self.config.as_deref());
         let disk = FsDisk::open(&self.directory)?;
         // Again, under the lock: another restore may have been faster.
         check_empty(&self.directory)?;
+
         let address = self.address.clone();
         let mut new = NewCluster::begin(disk, Options::new(self.id), address, machine.feature_level(), TERM)?;
         let last = LogPosition::new(TERM, index.max(LogIndex(1)));
@@ -66,18 +87,42 @@ impl FirstNode {
         new.write_state(last, stamp, |writer| write_state(writer, machine)).map_err(OpenError::from)?;
         let cluster = new.finish(Vec::new())?;
         marker::keep_etcd_out(&self.directory);
+
+        // The data is complete, and the next steps say how to change its owner.
+        if let Some(Err(error)) = ownership.as_ref().map(Ownership::apply) {
+            note(format_args!("cannot change the owner of {}: {error}", self.directory.display()));
+        }
         Ok(cluster)
     }
 
     /// Returns the next steps for the operator.
     pub(crate) fn next_steps(&self) -> String {
-        let Self { directory, id, address } = self;
-        let (directory, id) = (directory.display(), id.as_u64());
-        format!(
-            "revisions continue far above those of the old cluster; watches that resume from before fail with `compacted`\n\
-             start it:       raftd --id {id} --data-dir {directory} --listen {address}\n\
-             add others:     start each with an empty data directory and its usual --cluster or --join {address}, then raftctl member add ID=HOST:PORT --wait\n"
-        )
+        let Self { directory, id, address, config } = self;
+        let shown = shell::path(directory);
+        let mut steps = String::from(
+            "revisions continue far above those of the old cluster; watches that resume from before fail with `compacted`\n",
+        );
+
+        if has_files_of_root(directory) {
+            steps += &format!("set the owner:  chown -R USER {shown}    # unless the server runs as root\n");
+        }
+        steps += &match config {
+            Some(file) => {
+                format!("start it:       raftd --config {}    # or: systemctl start raftd\n", shell::path(file))
+            }
+            None => format!(
+                "start it:       raftd --id {} --data-dir {shown} --listen {address}\n\
+                 secure it:      add the node's usual settings to that command, such as --config FILE.toml; otherwise it has no TLS\n",
+                id.as_u64()
+            ),
+        };
+
+        // Nodes whose list lacks this one would reject it, and form an empty cluster.
+        steps += &format!(
+            "add others:     start each with an empty data directory, and a --cluster that lists this node or --join {address}, \
+             then raftctl member add ID=HOST:PORT --wait\n"
+        );
+        steps
     }
 }
 
@@ -109,7 +154,7 @@ fn check_empty(directory: &Path) -> Result<(), ToolError> {
         return Ok(());
     }
     Err(ToolError::Usage(format!(
-        "{shown} is not empty and was not changed; use a new directory, or empty it after an interrupted restore"
+        "{shown} is not empty and was not changed; stop its node and move its files elsewhere, or use a new directory"
     )))
 }
 

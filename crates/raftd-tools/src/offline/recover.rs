@@ -27,13 +27,9 @@ use super::output::{note, progress, to_stdout};
 use crate::error::ToolError;
 use crate::other_machine;
 
-/// Runs `raftd recover`.
-pub(super) fn run(request: &AllRecoverFlags) -> Result<(), ToolError> {
-    let AllRecoverFlags { flags, branch } = request;
-    let node = match (&flags.into, flags.id, &flags.cluster) {
-        (Some(into), Some(id), Some(cluster)) if flags.yes => Some(FirstNode::new(into, id, cluster)?),
-        _ => None,
-    };
+/// Runs `raftd recover`. Without a `node` to create, it only reports.
+pub(super) fn run(request: &AllRecoverFlags, node: Option<FirstNode>) -> Result<(), ToolError> {
+    let AllRecoverFlags { flags, branch, .. } = request;
     let named: BTreeSet<&PathBuf> = flags.data_dir.iter().collect();
     if named.len() < flags.data_dir.len() {
         return Err(ToolError::Usage("a --data-dir is given twice; pass each node's directory once".to_owned()));
@@ -51,7 +47,7 @@ pub(super) fn run(request: &AllRecoverFlags) -> Result<(), ToolError> {
     let Some(log) = found.choose(*branch)? else {
         to_stdout(|output| report::write_branches(output, &found, &base_state))?;
         return match node {
-            None => to_stdout(|output| report::write_next_steps_for_branches(output, flags)),
+            None => to_stdout(|output| report::write_next_steps_for_branches(output, request)),
             Some(_) => Err(ToolError::Usage(
                 "the nodes hold several branches; choose one with --branch, as shown above".to_owned(),
             )),

@@ -14,7 +14,6 @@ use kv_store::KvStore;
 use raft_core::LogIndex;
 use raft_node::StateMachine;
 
-use super::flags::RestoreFlags;
 use super::new_cluster::{FirstNode, summary};
 use super::output::{progress, to_stdout};
 use crate::error::ToolError;
@@ -22,9 +21,8 @@ use crate::error::ToolError;
 const READ_BYTES: usize = 1 << 20;
 
 /// Runs `raftd restore`. The whole backup is verified before anything is created.
-pub(super) fn run(flags: &RestoreFlags) -> Result<(), ToolError> {
-    let node = FirstNode::new(&flags.data_dir, flags.id, &flags.cluster)?;
-    let mut machine = Input::open(&flags.from)?.read()?;
+pub(super) fn run(backup: &Path, node: &FirstNode) -> Result<(), ToolError> {
+    let mut machine = Input::open(backup)?.read()?;
     let index = LogIndex(machine.store().applied_index());
     let cluster = node.create(&mut machine, index)?;
     to_stdout(|output| {

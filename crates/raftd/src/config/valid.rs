@@ -73,10 +73,8 @@ impl Config {
     pub(super) fn or_cluster_of_one(mut self, reader: &Reader<'_>) -> Result<Self, ConfigError> {
         let settings = &mut self.settings;
         if settings.cluster.is_none() && settings.join.is_empty() {
-            let of_shared_socket = settings.advertise.as_ref().filter(|_| settings.peer_listen.is_none());
-            let candidates = [settings.advertise_peer.as_ref(), Some(settings.listen_for_peers()), of_shared_socket];
-            let address = candidates.into_iter().flatten().find(|address| !address.is_wildcard());
-            let address = address
+            let address = settings
+                .peer_address()
                 .ok_or_else(|| ConfigError::invalid(reader, &TABLE.peer_listen, Problem::AdvertisePeerMissing))?;
             settings.cluster = Some([(settings.id, address.clone())].into());
         }
@@ -249,6 +247,14 @@ impl Settings {
     /// The address that this node listens on for peers.
     pub(crate) fn listen_for_peers(&self) -> &HostPort {
         self.peer_listen.as_ref().unwrap_or(&self.listen)
+    }
+
+    /// The address at which peers reach this node, unless the settings have only wildcards.
+    pub(crate) fn peer_address(&self) -> Option<&HostPort> {
+        let of_shared_socket = self.advertise.as_ref().filter(|_| self.peer_listen.is_none());
+        let candidates =
+            [self.advertise_peer.as_ref(), self.own_cluster_address(), Some(self.listen_for_peers()), of_shared_socket];
+        candidates.into_iter().flatten().find(|address| !address.is_wildcard())
     }
 
     /// An address for peers that other machines can reach, if there is one; else the first.

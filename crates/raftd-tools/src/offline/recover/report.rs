@@ -11,6 +11,7 @@ use super::{Recovered, State, Surveyed, disks_of};
 use crate::offline::flags::{AllRecoverFlags, RecoverFlags};
 use crate::offline::log::print_entries;
 use crate::offline::new_cluster::summary;
+use crate::shell;
 
 /// Lists the directories and what they hold.
 pub(super) fn write_holdings(
@@ -129,7 +130,12 @@ fn losses(found: &Recovered<'_>, best: &State) -> String {
     let from = best.last.index.next();
     let ends = || found.directories.iter().map(|directory| directory.found.may_end);
     let known = ends().flatten().max().filter(|end| *end > best.last).map(|end| end.index.max(from));
-    match (known, ends().all(|end| end.is_some())) {
+
+    // A majority commits entries without the other nodes, whose disks then have no trace of them.
+    let is_absent = |voter| disks_of(found.directories, &best.configuration, voter).next().is_none();
+    let is_end_known = ends().all(|end| end.is_some()) && !best.configuration.is_quorum(is_absent);
+
+    match (known, is_end_known) {
         (None, true) => text.push_str("no entry is known to be missing\n"),
         (Some(end), true) => _ = writeln!(text, "COULD BE LOST: entries {from} to {end}"),
         (Some(end), false) => _ = writeln!(text, "COULD BE LOST: entries {from} to {end}, and perhaps later ones"),
@@ -158,36 +164,48 @@ fn not_looked_at(found: &Recovered<'_>, configuration: &Configuration) -> String
 }
 
 /// Prints the commands that show a branch, and that create a cluster from it.
-pub(super) fn write_next_steps_for_branches(output: &mut dyn io::Write, flags: &RecoverFlags) -> io::Result<()> {
-    let survey = survey_command(flags);
+pub(super) fn write_next_steps_for_branches(output: &mut dyn io::Write, request: &AllRecoverFlags) -> io::Result<()> {
+    let survey = survey_command(&request.flags);
     writeln!(output, "\nNothing was changed. To print the writes in a branch:\n  {survey} --branch INDEX@TERM")?;
-    writeln!(output, "To create a new cluster with it:\n  {survey} --branch INDEX@TERM {TO_BEGIN}")
+    writeln!(output, "To create a new cluster with it:\n  {survey} --branch INDEX@TERM {}", creation_flags(request))
 }
 
 /// Prints the writes of the chosen branch, if there are several, and the command that creates a cluster from the state.
 pub(super) fn write_next_steps(
     output: &mut dyn io::Write,
-    AllRecoverFlags { flags, branch }: &AllRecoverFlags,
+    request: &AllRecoverFlags,
     found: &Recovered<'_>,
     best: &State,
 ) -> io::Result<()> {
     if found.is_complete(best) {
         return writeln!(output, "\nNothing was changed.");
     }
-    let mut survey = survey_command(flags);
-    if let Some(branch) = branch {
+    let mut survey = survey_command(&request.flags);
+    if let Some(branch) = &request.branch {
         _ = write!(survey, " --branch {branch}");
         let chosen = found.log.branches.iter().find(|log| found.end_of(log) == *branch);
         let common = last_common(found);
         writeln!(output, "\nwrites after entry {common} that only this branch has:")?;
         print_entries(output, after(chosen.map_or(&[], Vec::as_slice), common).iter().cloned())?;
     }
-    writeln!(output, "\nNothing was changed. To create a new cluster with this state:\n  {survey} {TO_BEGIN}")
+    writeln!(
+        output,
+        "\nNothing was changed. To create a new cluster with this state:\n  {survey} {}",
+        creation_flags(request)
+    )
 }
 
-const TO_BEGIN: &str = "--yes --into NEWDIR --id 1 --cluster 1=HOST:PORT";
+fn creation_flags(request: &AllRecoverFlags) -> String {
+    match &request.config {
+        Some(file) => format!("--yes --config {}", shell::path(file)),
+        None => "--yes --into NEWDIR --id 1 --cluster 1=HOST:PORT\n\
+                 If the node has a configuration file, pass --config FILE.toml instead of the last three flags."
+            .to_owned(),
+    }
+}
 
 fn survey_command(flags: &RecoverFlags) -> String {
-    let directories: Vec<String> = flags.data_dir.iter().map(|path| format!("--data-dir {}", path.display())).collect();
+    let directories: Vec<String> =
+        flags.data_dir.iter().map(|path| format!("--data-dir {}", shell::path(path))).collect();
     format!("raftd recover {}", directories.join(" "))
 }
