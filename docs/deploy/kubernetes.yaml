@@ -151,7 +151,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: "raftd-grow-3e09d9e6"
+  name: "raftd-grow-581346cc"
   labels: {"app.kubernetes.io/instance":"raftd","app.kubernetes.io/managed-by":"Helm","app.kubernetes.io/name":"raftd"}
 spec:
   template:

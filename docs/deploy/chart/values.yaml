@@ -89,6 +89,8 @@ archive:
 jobs:
   # The check runs before anything is created. Turn it off if the same release creates its account or pull secret.
   checkSettings: true
+  # Refuses an upgrade while so many nodes are down that the restart of another one would stop the cluster.
+  checkMajority: true
   # By default, they request 50m and 64Mi, and are limited to 500m and 256Mi.
   resources: {}
 

@@ -30,7 +30,8 @@ spec:
             {{- include "raftd.root" . | nindent 12 }}
           # Before the first installation, neither the ConfigMap nor the Secret need exist.
           envFrom: [{prefix: FORMER_, configMapRef: {name: {{ quote $name }}, optional: true}}]
-          {{- include "raftd.script" (.Files.Get "scripts/shrink.sh") | nindent 10 }}
+          {{- $check := dig "checkMajority" true (.Values.jobs | default dict) | ternary (.Files.Get "scripts/majority.sh") "" }}
+          {{- include "raftd.script" (print $check (.Files.Get "scripts/shrink.sh")) | nindent 10 }}
           volumeMounts: [{name: root-tls, mountPath: /etc/raftd/root}]
       restartPolicy: Never
       volumes: [{name: root-tls, secret: {secretName: {{ $name }}-root-tls, optional: true}}]

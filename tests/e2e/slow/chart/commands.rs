@@ -105,3 +105,34 @@ fn scaling_neither_removes_nor_displaces_a_member_that_was_added_by_hand() {
     assert!(refusal(&mut scale_to(5)).contains("needs the ID 4"));
     assert!(text(&cluster.ctl(), "member list").starts_with("voters 1; learners 4"));
 }
+
+#[test]
+fn an_upgrade_is_refused_only_if_its_first_restart_would_cost_the_majority() {
+    if !has_or_skips("helm") {
+        return;
+    }
+    let folder = folder();
+    let mut cluster = Cluster::start(3);
+    let endpoints = [1, 2, 3].map(|id| cluster.address(id)).join(",");
+    let upgrade = |flags| {
+        let mut hook = process(Release::with(flags).find("Job", "shop-shrink"), folder.path(), "10.1.0.2");
+        hook.env("FORMER_REPLICAS", "3").env("RAFTCTL_ENDPOINTS", &endpoints);
+        hook.env_remove("RAFTCTL_CACERT").env_remove("RAFTCTL_CERT").env_remove("RAFTCTL_KEY");
+        hook
+    };
+    cluster.common_hash();
+    output_of(&mut upgrade(""));
+
+    // Kubernetes replaces this pod first.
+    cluster.node(3).kill();
+    output_of(&mut upgrade(""));
+
+    cluster.node(3).start();
+    cluster.node(1).kill();
+    done(&cluster.ctl(), "set a 1");
+    assert!(refusal(&mut upgrade("")).contains(&format!("first repair {},", cluster.address(1))));
+    output_of(&mut upgrade("--set jobs.checkMajority=false"));
+
+    cluster.node(2).kill();
+    output_of(upgrade("").env("RAFTCTL_TIMEOUT", "400ms"));
+}
