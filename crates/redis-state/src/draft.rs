@@ -212,8 +212,10 @@ impl Draft {
         self.deleted_pairs - mark.deleted_pairs
     }
 
-    /// Makes the changes since `mark` begin a batch of their own, with a signature. So a replay of the log can stop right before
-    /// them. `mark` must lie between two requests, and nothing before the present moment can be undone afterwards.
+    /// Makes the changes since `mark` a batch of their own, with a signature. So a replay of the log can stop right before them,
+    /// and an undo can tell them from those of other clients.
+    ///
+    /// `mark` must lie between two requests, and nothing before the present moment can be undone afterwards.
     #[doc(hidden)]
     pub fn sign(&mut self, mark: Mark, signature: &Signature<'_>) {
         let mut label = Vec::new();
@@ -225,6 +227,11 @@ impl Draft {
             self.cuts.insert(mark.cuts, start);
             self.splits.push(start);
         }
+
+        self.cuts.push(self.changes.len());
+        self.splits.push(self.changes.len());
+        self.label.clear();
+        self.effort = 0;
     }
 
     /// Undoes the changes since `mark`. If there are any, it repeats those of the batch before it.

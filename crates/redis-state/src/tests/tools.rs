@@ -160,3 +160,25 @@ fn a_signed_request_begins_a_batch_after_the_writes_before_it() {
         assert_eq!([leader.tree().len(), follower.tree().len()], [0; 2]);
     }
 }
+
+#[test]
+fn a_signed_request_shares_its_batch_with_no_later_one() {
+    let (_, mut follower, mut draft) = begin();
+    let signature = Signature { command: "del".into(), address: "10.0.0.7:1".into(), user: "root".into() };
+    let mut hashes = Vec::new();
+    for (key, is_signed) in [(b"a", true), (b"b", true), (b"c", false)] {
+        let mark = draft.mark();
+        set(&mut draft, 0, key, b"");
+        if is_signed {
+            draft.sign(mark, &signature);
+        }
+        hashes.push(draft.tree().hash());
+    }
+
+    let entries = draft.seal();
+    assert_eq!(entries.len(), hashes.len());
+    for (entry, hash) in entries.iter().zip(hashes) {
+        follower.apply(entry);
+        assert_eq!(follower.tree().hash(), hash);
+    }
+}
