@@ -8,7 +8,11 @@ const SNAPSHOT_FILE: &[u8] = b"raftdsnp";
 const SNAPSHOT_INDEX_AT: usize = 528;
 
 /// The first bytes of each kind, and what to do with it.
-const KINDS: [(&[u8], &str); 12] = [
+const KINDS: [(&[u8], &str); 13] = [
+    (
+        crate::undo_file::MAGIC,
+        "it is an undo file, which only `raftctl revert --from-backup` reads; extract a backup with --index",
+    ),
     (
         SNAPSHOT_FILE,
         "it is the snapshot file of a node; if it is the backup of a program on `raft-node`, call `raft_node::restore`",

@@ -56,6 +56,8 @@ mod error;
 #[doc(hidden)]
 pub mod file_kinds;
 mod net;
+#[doc(hidden)]
+pub mod undo_file;
 mod watch;
 
 pub use api::backup::{Backup, BackupPiece};

@@ -13,6 +13,7 @@
 //! | `prune` | deletes what is too old, by cluster time |
 //! | `run` | the archiver |
 //! | `replay` | the state at an index, from a base and the entries after it |
+//! | `removal` | what one entry has removed |
 //! | `list`, `log`, `verify`, `extract` | the commands that read an archive |
 
 mod catalog;
@@ -27,6 +28,7 @@ mod log;
 mod name;
 mod objects;
 mod prune;
+mod removal;
 mod replay;
 mod run;
 mod storage;

@@ -47,7 +47,7 @@ fn revert_puts_back_what_was_changed_deleted_or_created_in_one_revision() {
     let good = export(&ctl).replace(r#""outside","value":"1""#, r#""outside","value":"2""#);
     text(&ctl, "set c/changed 2\ndel c/deleted\nset c/new 1\nset c/same 1\nset outside 2");
     let bad = export(&ctl);
-    let report = |is_dry_run, revision| json!({"ok": true, "op": "revert", "dry_run": is_dry_run, "to": 4, "set": 2, "deleted": 1, "changed": 0, "expired": 0, "revision": revision});
+    let report = |is_dry_run, revision| json!({"ok": true, "op": "revert", "dry_run": is_dry_run, "to": 4, "set": 2, "deleted": 1, "changed": 0, "expired": 0, "revision": revision, "locks": 0, "earlier": 0});
     let steps = [
         json!({"event": "set", "key": "c/changed", "value": "1"}),
         json!({"event": "set", "key": "c/deleted", "value_b64": "/w=="}),

@@ -101,7 +101,7 @@ fn a_key_that_is_written_after_the_plan_stays() {
     terminal.expect("Set 4 and merge 0 from the backup?").unwrap();
     write("new");
     terminal.send_line("y").unwrap();
-    for line in ["keep native", "keep redis/0/list", "keep redis/0/string", "set 1 and merged 0"] {
+    for line in ["keep native", "keep redis/0/string", "keep redis/0/list", "set 1 and merged 0"] {
         terminal.expect(line).unwrap();
     }
     assert_eq!(redis(&cluster, "LPOP list; GET string; DBSIZE"), ["new".into(), "new".into(), 1_i64.into()]);
@@ -183,14 +183,21 @@ fn the_manual_undoes_a_flushall_while_the_application_keeps_writing() {
     std::thread::scope(|scope| {
         let _stop = StopOnDrop(&is_over);
         scope.spawn(|| until(&mut write, |()| is_over.load(Ordering::Relaxed)));
-        let mut before = 0;
+        let mut index = 0;
         for line in document("operate/undo.md").lines() {
             if let Some(flags) = line.strip_prefix("raftd archive log") {
-                before = field(&archive.done(&format!("log{flags}")), "index").parse::<u64>().unwrap() - 1;
+                index = field(&archive.done(&format!("log{flags}")), "index").parse::<u64>().unwrap();
             } else if let Some(command) = line.strip_prefix("raftd archive ") {
-                archive.done(&command.replace("446", &before.to_string()));
+                archive.done(
+                    &command
+                        .replace("447", &index.to_string())
+                        .replace("--index 446", &format!("--index {}", index - 1)),
+                );
             } else if let Some(command) = line.strip_prefix("raftctl ") {
-                text(&cluster.ctl(), &command.replace("good.raftd", &file(&cluster)));
+                text(
+                    &cluster.ctl(),
+                    &command.replace("--from-backup ", &format!("--from-backup {}/", cluster.folder().display())),
+                );
             }
         }
     });

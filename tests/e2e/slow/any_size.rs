@@ -263,8 +263,14 @@ fn a_large_revert_leaves_alone_what_has_changed_since_it_looked() {
         let last = plan.lines().last().unwrap().unwrap();
         let output = revert.wait_with_output().unwrap();
         assert!(last.starts_with("set 11019 and deleted 0, "), "{last} {output:?}");
+        let (warning, mut note) = str::from_utf8(&output.stderr).unwrap().split_once('\n').unwrap();
+        assert!(warning.starts_with("warning: the keys of the store appear in several revisions"), "{warning}");
+        if flags.contains(&"--max-value-bytes") {
+            // The journal's value would be a key of 4,000 bytes.
+            note = note.strip_prefix("warning: no journal").unwrap().split_once('\n').unwrap().1;
+        }
         assert_eq!(
-            (output.status.code(), &*String::from_utf8_lossy(&output.stderr)),
+            (output.status.code(), note),
             (Some(1), "left 2 keys alone that changed meanwhile, starting with b/10999\n")
         );
         assert_eq!(text(&ctl, "get b/10998\nget b/10999\nget c/new\ncount"), "good\nlater\nlater\n11021\n");

@@ -56,7 +56,8 @@ fn the_manual_leads_to_a_secured_cluster_and_back_from_a_flushall() {
         return;
     }
     let (home, ports) = (folder(), Ports::reserve().unwrap());
-    let undo = commands("undo", "From the archive").replace("446", "$((index - 1))");
+    let undo = commands("undo", "From the archive").replace("447", "$index")
+        + &commands("undo", "From a backup").replace("446", "$((index - 1))");
     let steps = [
         &commands("deploy", "Start the cluster"),
         "export RAFTCTL_TIMEOUT=60s\n",

@@ -4,23 +4,29 @@
 //! of keys. Each write is conditional on the key's state at the second of those revisions, the one that the user has seen.
 
 mod from_backup;
+mod journal;
+mod locks;
+mod risks;
 mod steps;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use bytes::Bytes;
-use kv_client::{Client, Keys, Revision};
+use kv_client::{Client, Keys, PutLease, Revision};
 use raftd_syntax::progress::Progress;
 
 use self::from_backup::FromBackup;
+use self::journal::StoreJournal;
+use self::risks::Risk;
 use self::steps::{Action, Scope, Step, Steps};
 use super::range::{FROM_KEY, PREFIX, TO_KEY, checked_selection};
 use crate::arguments::{Arguments, duration, time_to_live};
-use crate::batches::{Batches, Done};
+use crate::batches::{Done, MAX_BYTES, MAX_OPS};
 use crate::error::{CommandError, FailureKind};
 use crate::output::json::{Json, bytes_field, joined, json, optional_bytes};
 use crate::output::text::{Text, counted, tabbed};
-use crate::output::{Form, Report, Sink};
+use crate::output::{Form, Note, Report, Sink};
 use crate::redis_data;
 use crate::session::Session;
 use crate::spec::{Command, FlagSpec, Parsed, Proposal, Spec};
@@ -55,6 +61,7 @@ pub(super) const COMMANDS: &[Spec] = &[Spec {
             "with a backup: add old elements to Redis collections; to lists at this end",
         ),
         FlagSpec::valued("--into-database", "N", "with a backup: put the keys of one Redis database into this one"),
+        FlagSpec::switch("--with-locks", "also revert the keys that look like locks"),
         FlagSpec::switch("--dry-run", "list every step, and change nothing"),
         FlagSpec::switch("--yes", "do not ask on a terminal"),
         FlagSpec::valued("--ttl", "TIME", "also restore keys whose expiry has ended since, with this TTL"),
@@ -63,10 +70,13 @@ pub(super) const COMMANDS: &[Spec] = &[Spec {
             It shows its first steps, and asks on a terminal. A key that changes after that is\n\
             left alone. So is one that was to expire, if its TTL or lease has ended since.\n\
             The exit code is 1 in both cases. Up to 10,000 keys and 1 MiB are one revision.\n\
-            To undo the change of revision 13, revert to 12; `history` shows the revisions.\n\n\
+            To undo the change of revision 13, revert to 12; `history` shows the revisions.\n\
+            Locks are left alone. If it is interrupted, repeat it: it continues where it stopped.\n\n\
             With --from-backup it deletes nothing. It names each key that it leaves alone: `keep` if\n\
             it differs now, `skip` if it has expired. The exit code is 0 then. A Redis key is named\n\
-            redis/DB/KEY. For a queue with new jobs, give --merge the end from which workers pop.",
+            redis/DB/KEY. For a queue with new jobs, give --merge the end from which workers pop.\n\
+            `hold` marks a queue whose old jobs are still missing, and makes the exit code 1.\n\
+            To undo one mistake exactly, take FILE from `raftd archive extract --removed-by INDEX`.",
     examples: &[
         "revert config/color --to 12",
         "revert --prefix config/ --ago 10m --dry-run",
@@ -83,6 +93,7 @@ struct Revert {
     keys: Keys,
     to: Moment,
     ttl_ms: Option<u64>,
+    with_locks: bool,
     is_dry_run: bool,
     asks: bool,
 }
@@ -121,7 +132,14 @@ impl Revert {
             (None, None) => return Err("pass --to REV or --ago TIME; `history` shows revisions and ages".to_owned()),
         };
         let ttl_ms = arguments.value("--ttl").map(time_to_live).transpose()?;
-        Ok(Box::new(Self { keys, to, ttl_ms, is_dry_run: arguments.has("--dry-run"), asks: !arguments.has("--yes") }))
+        Ok(Box::new(Self {
+            keys,
+            to,
+            ttl_ms,
+            with_locks: arguments.has("--with-locks"),
+            is_dry_run: arguments.has("--dry-run"),
+            asks: !arguments.has("--yes"),
+        }))
     }
 
     async fn target(&self, client: &Client) -> Result<Revision, CommandError> {
@@ -140,18 +158,29 @@ impl Command for Revert {
 
     async fn run(&self, session: &Session, sink: &mut dyn Sink) -> Result<Reverted, CommandError> {
         let to = self.target(session.client()).await?;
-        let scope = Scope { keys: self.keys.clone(), to, seen: None, ttl_ms: self.ttl_ms };
+        let scope = Scope { keys: self.keys.clone(), to, seen: None, ttl_ms: self.ttl_ms, with_locks: self.with_locks };
+        let flags = [self.ttl_ms.is_some(), self.with_locks];
+        let mut journal = StoreJournal::read(session.client(), &to.0.to_le_bytes(), &self.keys, &flags).await?;
         let mut steps = Steps::start(session.client(), &scope).await?;
         let seen = steps.seen();
         let done = Done { revision: Some(seen.0), ..Done::default() };
-        let mut plan = Reverted { to, is_dry_run: self.is_dry_run, done, expired: 0, rest: None };
+        let mut plan = Reverted { to, is_dry_run: self.is_dry_run, done, left: LeftAlone::default(), rest: None };
+
+        let mut risks = BTreeSet::new();
         let mut count = 0;
-        while let Some(step) = steps.next().await? {
+        let mut size_bytes = 0;
+        let mut longest_key_bytes = 0;
+        while let Some(step) = plan.left.next(&mut steps, &journal).await? {
             count += 1;
-            match step.action {
-                Action::Set(_) => plan.done.set += 1,
+            longest_key_bytes = step.key.len().max(longest_key_bytes);
+            size_bytes += if step.writes() { step.size_bytes() } else { 0 };
+            match &step.action {
+                Action::Set(put) => {
+                    plan.done.set += 1;
+                    risks.extend((!matches!(put.lease, PutLease::None | PutLease::Keep)).then_some(Risk::UnknownLocks));
+                }
                 Action::Delete => plan.done.deleted += 1,
-                Action::Skip => plan.expired += 1,
+                Action::Skip | Action::LeaveLock => {}
             }
             let is_shown = self.is_dry_run || (count <= SHOWN_STEPS && sink.form() == Form::Text);
             // If nobody reads the plan, as in `revert .. | head`, it is not carried out.
@@ -171,8 +200,28 @@ impl Command for Revert {
             )
             .await;
         }
-        if !self.is_dry_run && plan.done.set + plan.done.deleted > 0 {
-            plan.rest = Some((Apply(Scope { seen: Some(seen), ..scope }), self.asks));
+
+        let writes = plan.done.set + plan.done.deleted;
+        if writes > MAX_OPS as u64 || (writes > 1 && size_bytes > MAX_BYTES) {
+            if !self.is_dry_run {
+                journal.check_writable(session.client(), longest_key_bytes).await?;
+            }
+            risks.insert(Risk::SeveralRevisions);
+            risks.extend((!journal.is_kept()).then_some(Risk::NoJournal));
+            if matches!(self.to, Moment::Ago(_)) {
+                sink.send(&Note(format!("if the revert is interrupted, repeat it with --to {to} instead of --ago")));
+            }
+        } else if journal.found().is_none() {
+            journal = StoreJournal::default();
+        }
+        if let Some(name) = journal.found() {
+            sink.send(&Note(journal::found_note(name)));
+        }
+        risks::announce(&risks, sink);
+
+        // An earlier run may have left nothing to do but to delete its journal.
+        if !self.is_dry_run && (writes > 0 || journal.found().is_some()) {
+            plan.rest = Some((Apply { scope: Scope { seen: Some(seen), ..scope }, journal }, self.asks && writes > 0));
         }
         Ok(plan)
     }
@@ -190,32 +239,72 @@ impl Command for Revert {
 
 /// The second half of a `revert`.
 #[derive(Clone, Debug)]
-struct Apply(Scope);
+struct Apply {
+    scope: Scope,
+    journal: StoreJournal,
+}
 
 impl Command for Apply {
     type Report = Reverted;
 
     async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Reverted, CommandError> {
-        let (mut batches, mut expired, mut progress) = (Batches::new(session.client()), 0, Progress::begin());
+        let mut batches = self.journal.batches(session.client());
+        batches.done.revision = self.scope.seen.map(|seen| seen.0);
+        let mut left = LeftAlone::default();
+        let mut progress = Progress::begin();
         let applied = async {
-            let mut steps = Steps::start(session.client(), &self.0).await?;
-            while let Some(step) = steps.next().await? {
-                match step.conditional_write() {
-                    Some((op, size_bytes)) => batches.push(op, size_bytes).await?,
-                    None => expired += 1,
+            let mut steps = Steps::start(session.client(), &self.scope).await?;
+            while let Some(step) = left.next(&mut steps, &self.journal).await? {
+                let size_bytes = step.size_bytes();
+                if let Some(op) = step.conditional_write() {
+                    batches.push(op, size_bytes).await?;
                 }
                 progress.update(|| format!("reverted {}", counted(batches.done.set + batches.done.deleted, "key")));
             }
-            batches.flush().await
+            batches.flush().await?;
+            if batches.done.is_overtaken {
+                return Err(journal::overtaken());
+            }
+            self.journal.delete(session.client()).await;
+            Ok(())
         };
-        match (applied.await.map_err(CommandError::from), batches.done.set + batches.done.deleted) {
-            (Ok(()), _) => Ok(Reverted { to: self.0.to, is_dry_run: false, done: batches.done, expired, rest: None }),
+
+        match (applied.await, batches.done.set + batches.done.deleted) {
+            (Ok(()), _) => Ok(Reverted { to: self.scope.to, is_dry_run: false, done: batches.done, left, rest: None }),
             (Err(error), 0) => Err(error),
             (Err(error), count) => {
                 let message = format!("{}; {} reverted before that", error.message, counted(count, "key"));
                 Err(CommandError { message, maybe_applied: true, ..error })
             }
         }
+    }
+}
+
+/// The numbers of the keys that differ, but are not written.
+#[derive(Clone, Copy, Default)]
+struct LeftAlone {
+    expired: u64,
+    locks: u64,
+    /// An earlier run has reverted them, and they have changed again.
+    earlier: u64,
+}
+
+impl LeftAlone {
+    /// Returns the next step that no earlier run has taken, and counts what is left alone.
+    async fn next(&mut self, steps: &mut Steps<'_>, journal: &StoreJournal) -> Result<Option<Step>, CommandError> {
+        while let Some(step) = steps.next().await? {
+            match step.action {
+                Action::Set(_) | Action::Delete if journal.covers(&step.key) => {
+                    self.earlier += 1;
+                    continue;
+                }
+                Action::Set(_) | Action::Delete => {}
+                Action::Skip => self.expired += 1,
+                Action::LeaveLock => self.locks += 1,
+            }
+            return Ok(Some(step));
+        }
+        Ok(None)
     }
 }
 
@@ -231,6 +320,7 @@ impl Shown {
             Action::Set(put) => ("set", put.value.as_deref()),
             Action::Delete => ("del", None),
             Action::Skip => ("skip", None),
+            Action::LeaveLock => ("lock", None),
         }
     }
 }
@@ -268,15 +358,19 @@ struct Reverted {
     to: Revision,
     is_dry_run: bool,
     done: Done,
-    /// The keys that are left alone because their expiry has ended.
-    expired: u64,
+    left: LeftAlone,
     /// What carries the plan out, and whether the user is asked first.
     rest: Option<(Apply, bool)>,
 }
 
 impl Report for Reverted {
     fn text(&self, _: bool) -> Text {
-        let Self { to, done: Done { set, deleted, unmet, revision }, expired, .. } = self;
+        let Self {
+            to,
+            done: Done { set, deleted, unmet, revision, .. },
+            left: LeftAlone { expired, locks, earlier },
+            ..
+        } = self;
         let line = match (set + deleted, self.is_dry_run) {
             (0, _) => format!("nothing to revert to revision {to}"),
             (_, true) => format!("would set {set} and delete {deleted}, as at revision {to}"),
@@ -295,19 +389,21 @@ impl Report for Reverted {
         let expired = (*expired > 0).then(|| {
             format!("skipped {} whose TTL or lease has ended; --ttl TIME restores such keys", counted(*expired, "key"))
         });
-        Text { note: changed.into_iter().chain(expired).collect::<Vec<_>>().join("\n"), ..Text::line(line) }
+        let notes = [changed, expired, locks::note(*locks), journal::resumed_note(*earlier)];
+        Text { note: notes.into_iter().flatten().collect::<Vec<_>>().join("\n"), ..Text::line(line) }
     }
 
     fn json(&self) -> Json {
-        let Done { set, deleted, unmet, revision } = &self.done;
+        let Done { set, deleted, unmet, revision, .. } = &self.done;
         json!({
             "ok": true, "op": "revert", "dry_run": self.is_dry_run, "to": self.to.0, "set": set, "deleted": deleted,
-            "changed": unmet.len(), "expired": self.expired, "revision": revision.unwrap_or_default(),
+            "changed": unmet.len(), "expired": self.left.expired, "revision": revision.unwrap_or_default(),
+            "locks": self.left.locks, "earlier": self.left.earlier,
         })
     }
 
     fn is_negative(&self) -> bool {
-        !self.done.unmet.is_empty() || self.expired > 0
+        !self.done.unmet.is_empty() || self.left.expired > 0
     }
 }
 

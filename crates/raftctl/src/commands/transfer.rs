@@ -6,7 +6,7 @@
 //! | `record` | one key in JSON: ours, and Consul's |
 //! | `reader` | finding the records of a file, with their lines |
 //! | `input` | a file or a pipe that can be read twice |
-//! | `backup_file`, `writer` | the keys of a backup, and transactions in flight; `revert` uses them too |
+//! | `backup_file`, `writer` | the keys of a backup, and transactions in flight; `revert` reads backups too |
 
 pub(super) mod backup_file;
 pub(super) mod export;
@@ -14,4 +14,4 @@ pub(super) mod import;
 pub(super) mod input;
 mod reader;
 mod record;
-pub(super) mod writer;
+mod writer;

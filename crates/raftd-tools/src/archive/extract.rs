@@ -2,12 +2,15 @@
 
 use std::time::SystemTime;
 
+use raft_node::StateMachine;
+
 use super::catalog::Catalog;
 use super::clocks::Moment;
 use super::flags::ExtractFlags;
 use super::forks;
 use super::locate::{Calendar, Place};
 use super::objects::Timeline;
+use super::removal;
 use super::replay::Replay;
 use super::time::WallTime;
 use crate::error::ToolError;
@@ -24,10 +27,18 @@ pub(super) enum Target {
 
 pub(super) fn run(timeline: &Timeline, flags: &ExtractFlags) -> Result<(), ToolError> {
     let file = BackupFile::check(&flags.file)?;
-    let target = flags.at.map(Target::Before).or(flags.index.map(Target::After)).unwrap_or(Target::Latest);
+    let index = flags.index.or(flags.removed_by.map(|index| index - 1));
+    let target = flags.at.map(Target::Before).or(index.map(Target::After)).unwrap_or(Target::Latest);
     let (mut replay, moment) = replay_to(timeline, target)?;
     // The backup has no date inside, and `raftctl revert` needs one to let its keys expire in time.
     let date = moment.latest.since(WallTime(0)).and_then(|age| SystemTime::UNIX_EPOCH.checked_add(age));
+
+    if let Some(index) = flags.removed_by {
+        let before = replay.machine.begin_snapshot();
+        let removal = removal::of_next_entry(timeline, &mut replay)?;
+        file.write_behind(&removal.encode(), &mut replay.machine, before, date)?;
+        return to_stdout(|output| writeln!(output, "extracted removed_by={index}"));
+    }
     file.write(&mut replay.machine, date)?;
     to_stdout(|output| writeln!(output, "extracted {moment} {}", summary(&replay.machine)))
 }

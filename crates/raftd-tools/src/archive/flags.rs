@@ -174,6 +174,9 @@ pub(super) struct ExtractFlags {
     /// The last state in the archive
     #[arg(long, group = "moment")]
     pub(super) latest: bool,
+    /// Only what this entry has removed, for `raftctl revert --from-backup`
+    #[arg(long, group = "moment", value_name = "I", value_parser = clap::value_parser!(u64).range(1..))]
+    pub(super) removed_by: Option<u64>,
     /// The backup file, which must not exist
     pub(super) file: PathBuf,
     #[command(flatten)]

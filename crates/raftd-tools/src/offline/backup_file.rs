@@ -7,6 +7,7 @@ use std::time::SystemTime;
 
 use bytes::Buf;
 use kv_service::KvMachine;
+use kv_store::SnapshotCursor;
 use raft_node::StateMachine;
 use tempfile::NamedTempFile;
 
@@ -36,7 +37,19 @@ impl<'a> BackupFile<'a> {
     }
 
     pub(crate) fn write(self, machine: &mut KvMachine, date: Option<SystemTime>) -> Result<(), ToolError> {
-        self.try_write(machine, date).map_err(|error| self.unwritable(error))
+        let cursor = machine.begin_snapshot();
+        self.write_behind(&[], machine, cursor, date)
+    }
+
+    /// Writes `head`, and then the state at which `cursor` was created.
+    pub(crate) fn write_behind(
+        self,
+        head: &[u8],
+        machine: &mut KvMachine,
+        cursor: SnapshotCursor,
+        date: Option<SystemTime>,
+    ) -> Result<(), ToolError> {
+        self.try_write(head, machine, cursor, date).map_err(|error| self.unwritable(error))
     }
 
     fn begin(&self) -> io::Result<NamedTempFile> {
@@ -46,10 +59,17 @@ impl<'a> BackupFile<'a> {
             .tempfile_in(folder_of(self.0))
     }
 
-    fn try_write(&self, machine: &mut KvMachine, date: Option<SystemTime>) -> io::Result<()> {
+    fn try_write(
+        &self,
+        head: &[u8],
+        machine: &mut KvMachine,
+        mut cursor: SnapshotCursor,
+        date: Option<SystemTime>,
+    ) -> io::Result<()> {
         let mut file = self.begin()?;
+        file.write_all(head)?;
+
         let mut progress = progress();
-        let mut cursor = machine.begin_snapshot();
         let mut preface_bytes = None;
         let mut size_bytes = 0;
         while let Some(mut chunk) = machine.snapshot_chunk(&mut cursor, CHUNK_BYTES) {

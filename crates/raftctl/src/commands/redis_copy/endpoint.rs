@@ -66,14 +66,27 @@ impl<'a> Endpoint<'a> {
         Ok(true)
     }
 
-    /// Sends requests once, as a transaction. Returns a reply for each, which may be an error.
-    pub(crate) async fn transact(&mut self, requests: &[Request]) -> Result<Vec<Reply>, CopyError> {
+    /// Sends requests once, as a transaction. Returns a reply for each, which may be an error. Returns `None` if a watched key has
+    /// changed, or if the outcome is unknown.
+    pub(crate) async fn transact(
+        &mut self,
+        requests: &[Request],
+        attempt: u32,
+    ) -> Result<Option<Vec<Reply>>, CopyError> {
         let all = [&[Request::new("MULTI")], requests, &[Request::new("EXEC")]].concat();
+        let Some(replies) = self.attempt(&all, attempt).await? else { return Ok(None) };
+
         let mut last = Reply::Null;
-        for (request, reply) in all.iter().zip(self.link.send(&all).await?) {
+        for (request, reply) in all.iter().zip(replies) {
             last = request.checked(self.side(), reply)?;
         }
-        if let Reply::Array(replies) = last { Ok(replies) } else { Err(CopyError::Unexpected(self.side())) }
+        if let Reply::Array(replies) = last {
+            Ok(Some(replies))
+        } else if attempt < MAX_ATTEMPTS {
+            Ok(None)
+        } else {
+            Err(CopyError::Unexpected(self.side()))
+        }
     }
 
     /// Sends requests that can be repeated. Returns a reply for each, which may be an error.

@@ -226,7 +226,7 @@ pub(super) fn array(reply: &Reply) -> Option<&[Reply]> {
     if let Reply::Array(items) = reply { Some(items) } else { None }
 }
 
-pub(super) fn string(reply: &Reply) -> Option<Bytes> {
+pub(crate) fn string(reply: &Reply) -> Option<Bytes> {
     if let Reply::Bulk(bytes) | Reply::Status(bytes) = reply { Some(bytes.clone()) } else { None }
 }
 

@@ -9,13 +9,17 @@
 //! | `ledger` | the decisions, their lines and their counts |
 //! | `store` | plans and writes the keys of the store |
 //! | `redis_key`, `redis_plan`, `redis_write` | reads, plans and writes the Redis keys |
+//! | `redis_journal` | applies each Redis transaction exactly once |
+//! | `references` | holds back a queue whose jobs would lack their data |
 
 mod contents;
 mod ledger;
 mod options;
+mod redis_journal;
 mod redis_key;
 mod redis_plan;
 mod redis_write;
+mod references;
 mod spool;
 mod store;
 
@@ -23,12 +27,16 @@ use std::sync::Arc;
 
 use kv_client::Keys;
 
-use self::contents::Contents;
-use self::ledger::{Counts, Decision, Ledger};
+use self::contents::{Contents, Extent};
+use self::ledger::{Counts, Ledger};
 use self::options::Options;
+use self::redis_plan::RedisPlan;
 use self::store::StorePlan;
-use super::{Omitted, SHOWN_STEPS};
+use super::risks::{self, Risk};
+use super::{Omitted, SHOWN_STEPS, journal, locks};
 use crate::arguments::Arguments;
+use crate::commands::redis_copy::endpoint::Endpoint;
+use crate::commands::redis_copy::tally::SharedTally;
 use crate::commands::transfer::input::{Source, off_thread};
 use crate::error::CommandError;
 use crate::output::json::{Json, json};
@@ -66,22 +74,39 @@ impl Command for FromBackup {
         let mut ledger = Ledger::new(sink, Counts::default(), shown_writes);
         let store = store::plan(session.client(), &options, &contents, &mut ledger).await?;
         let redis = redis_plan::plan(session, &options, &contents, &mut ledger).await?;
+        let mut risks = std::mem::take(&mut ledger.risks);
         let (counts, is_read) = ledger.finish();
         if shown_writes > 0 && counts.writes() > shown_writes {
             sink.send(&Omitted(counts.writes() - shown_writes));
         }
 
+        let journals = [store.journal.found().map(|name| name.to_vec()), redis.journal.found()];
+        for name in journals.iter().flatten() {
+            sink.send(&Note(journal::found_note(name)));
+        }
+        if counts.writes() > 0 {
+            risks.extend(match contents.extent {
+                Extent::WholeBackup => Some(Risk::WholeBackup),
+                Extent::SharedEntry => Some(Risk::SharedEntry),
+                Extent::Request => None,
+            });
+        }
+        risks::announce(&risks, sink);
+
         // If nobody reads the plan, as in `revert .. | head`, it is not carried out.
         let is_dry_run = options.is_dry_run || !is_read;
-        let has_work = !is_dry_run && counts.writes() > 0;
-        let rest = has_work.then(|| Apply(Arc::new(Plan { options, contents, store, redis, counts })));
+        // An earlier run may have left nothing to do but to delete its journals.
+        let has_work = !is_dry_run && (counts.writes() > 0 || journals.iter().any(Option::is_some));
+        let can_resume = !risks.contains(&Risk::NoJournal);
+        let rest = has_work.then(|| Apply(Arc::new(Plan { options, contents, store, redis, counts, can_resume })));
         Ok(Reverted { counts, is_dry_run, rest })
     }
 
     fn proposal(planned: &Reverted) -> Option<Proposal> {
         let apply = planned.rest.clone()?;
         let Counts { set, merged, .. } = planned.counts;
-        let question = apply.0.options.asks.then(|| format!("Set {set} and merge {merged} from the backup? [y/N] "));
+        let asks = apply.0.options.asks && set + merged > 0;
+        let question = asks.then(|| format!("Set {set} and merge {merged} from the backup? [y/N] "));
         Some(Proposal { question, declined: "nothing was reverted", command: Box::new(apply) })
     }
 
@@ -96,8 +121,22 @@ struct Plan {
     options: Options,
     contents: Contents,
     store: StorePlan,
-    redis: Vec<Decision>,
+    redis: RedisPlan,
     counts: Counts,
+    can_resume: bool,
+}
+
+impl Plan {
+    async fn delete_journals(&self, session: &Session) {
+        let tally = SharedTally::default();
+        if self.redis.journal.is_kept()
+            && !self.redis.shares_journal
+            && let Ok(mut cluster) = Endpoint::of_cluster(session, &tally).await
+        {
+            self.redis.journal.delete(&mut cluster).await;
+        }
+        self.store.journal.delete(session.client()).await;
+    }
 }
 
 /// The second half of the command.
@@ -108,7 +147,7 @@ impl Command for Apply {
     type Report = Reverted;
 
     async fn run(&self, session: &Session, sink: &mut dyn Sink) -> Result<Reverted, CommandError> {
-        let Plan { options, contents, store, redis, counts } = &*self.0;
+        let Plan { options, contents, store, redis, counts, can_resume } = &*self.0;
         let mut ledger = Ledger::new(sink, Counts { set: 0, merged: 0, ..*counts }, 0);
         let writing = async {
             store::write(session.client(), options, contents, store, &mut ledger).await?;
@@ -116,12 +155,22 @@ impl Command for Apply {
         };
         let written = writing.await;
         let (counts, _) = ledger.finish();
-        written.map(|()| Reverted { counts, is_dry_run: false, rest: None }).map_err(|error| {
+        if let Err(error) = written {
             let done = counted(counts.writes(), "key");
-            let message =
-                format!("{}; at least {done} reverted before that; repeat the command for the rest", error.message);
-            CommandError { message, maybe_applied: true, ..error }
-        })
+            let advice = if *can_resume {
+                "repeat the command for the rest"
+            } else {
+                "there is no journal, so repeating the command also brings back what workers have consumed since"
+            };
+            let message = format!("{}; at least {done} reverted before that; {advice}", error.message);
+            return Err(CommandError { message, maybe_applied: true, ..error });
+        }
+
+        // One mistake is undone only once, but a backup may be needed again for the next mistake.
+        if contents.extent == Extent::WholeBackup && counts.held == 0 {
+            self.0.delete_journals(session).await;
+        }
+        Ok(Reverted { counts, is_dry_run: false, rest: None })
     }
 }
 
@@ -134,7 +183,7 @@ pub(super) struct Reverted {
 
 impl Report for Reverted {
     fn text(&self, _: bool) -> Text {
-        let Counts { set, merged, kept, expired, equal } = self.counts;
+        let Counts { set, merged, kept, expired, equal, locks, held, earlier } = self.counts;
         let line = if self.is_dry_run {
             format!("would set {set} and merge {merged} from the backup; {equal} unchanged")
         } else {
@@ -145,14 +194,23 @@ impl Report for Reverted {
         let expired = (expired > 0).then(|| {
             format!("skipped {} whose TTL or lease has ended; --ttl TIME restores such keys", counted(expired, "key"))
         });
-        Text { note: Vec::from_iter(kept.into_iter().chain(expired)).join("\n"), ..Text::line(line) }
+        let held = (held > 0).then(|| {
+            let keys = counted(held, "key");
+            format!("incomplete: the old elements of {keys} marked `hold` are missing; see --merge and --into-database")
+        });
+        let notes = [kept, expired, locks::note(locks), journal::resumed_note(earlier), held];
+        Text { note: Vec::from_iter(notes.into_iter().flatten()).join("\n"), ..Text::line(line) }
     }
 
     fn json(&self) -> Json {
-        let Counts { set, merged, kept, expired, equal } = self.counts;
+        let Counts { set, merged, kept, expired, equal, locks, held, earlier } = self.counts;
         json!({
             "ok": true, "op": "revert", "dry_run": self.is_dry_run, "set": set, "merged": merged, "kept": kept,
-            "expired": expired, "unchanged": equal,
+            "expired": expired, "unchanged": equal, "locks": locks, "held": held, "earlier": earlier,
         })
+    }
+
+    fn is_negative(&self) -> bool {
+        self.counts.held > 0
     }
 }

@@ -7,6 +7,10 @@ use kv_client::{
     Client, Compare, Consistency, Error, Get, KeyValue, Keys, LeaseId, Op, Put, PutLease, Range, Revision, Txn,
 };
 
+use super::locks::is_store_lock;
+
+/// How the names of journals begin. A revert of the store leaves such keys alone.
+pub(super) const JOURNAL_PREFIX: &str = "raftctl:reverting:";
 /// How many differences share one request for their leases. Fewer do if their values are large.
 const DIFFERENCES_AT_ONCE: (usize, usize) = (1_000, 1 << 20);
 
@@ -19,6 +23,7 @@ pub(super) struct Scope {
     pub(super) seen: Option<Revision>,
     /// For keys whose expiry has ended.
     pub(super) ttl_ms: Option<u64>,
+    pub(super) with_locks: bool,
 }
 
 pub(super) struct Step {
@@ -33,27 +38,39 @@ pub(super) enum Action {
     Delete,
     /// The key was to expire, and nothing says when any more. Without an expiry, a lock or a session would last for good.
     Skip,
+    /// To restore a lock would block its next holder, and to delete one would allow two holders.
+    LeaveLock,
 }
 
 impl Step {
-    /// The write, which does nothing if the key has changed since it was seen, and the size of its keys and its value.
-    pub(super) fn conditional_write(self) -> Option<(Op, usize)> {
+    pub(super) const fn writes(&self) -> bool {
+        matches!(self.action, Action::Set(_) | Action::Delete)
+    }
+
+    /// The size of the keys and the value in its write.
+    pub(super) fn size_bytes(&self) -> usize {
+        let value = if let Action::Set(put) = &self.action { put.value.as_ref() } else { None };
+        2 * self.key.len() + value.map_or(0, Bytes::len)
+    }
+
+    /// The write, which does nothing if the key has changed since it was seen.
+    pub(super) fn conditional_write(self) -> Option<Op> {
         let Self { key, seen, action } = self;
-        let (write, value_bytes) = match action {
-            Action::Set(put) => (Op::Put(put.clone()), put.value.map_or(0, |value| value.len())),
-            Action::Delete => (Op::delete(key.clone()), 0),
-            Action::Skip => return None,
+        let write = match action {
+            Action::Set(put) => Op::Put(put),
+            Action::Delete => Op::delete(key.clone()),
+            Action::Skip | Action::LeaveLock => return None,
         };
-        let size_bytes = 2 * key.len() + value_bytes;
         // An absent key has the revision 0.
         let is_unchanged = Compare::mod_revision_is(key, seen.unwrap_or_default());
-        Some((Op::Txn(Txn::if_all([is_unchanged]).then([write])), size_bytes))
+        Some(Op::Txn(Txn::if_all([is_unchanged]).then([write])))
     }
 }
 
 pub(super) struct Steps<'a> {
     client: &'a Client,
     ttl_ms: Option<u64>,
+    with_locks: bool,
     then: Reader,
     now: Reader,
     ready: VecDeque<Step>,
@@ -71,7 +88,7 @@ impl<'a> Steps<'a> {
             Reader::start(client, &scope.keys, Some(scope.to)).await?,
             Reader::start(client, &scope.keys, scope.seen).await?,
         );
-        Ok(Self { client, ttl_ms: scope.ttl_ms, then, now, ready: VecDeque::new() })
+        Ok(Self { client, ttl_ms: scope.ttl_ms, with_locks: scope.with_locks, then, now, ready: VecDeque::new() })
     }
 
     /// The store's revision when the comparison began.
@@ -85,16 +102,20 @@ impl<'a> Steps<'a> {
             if differences.is_empty() {
                 return Ok(None);
             }
-            let ids: Vec<LeaseId> =
-                differences.iter().filter_map(|difference| difference.then.as_ref()?.lease).collect();
+            let ids: Vec<LeaseId> = differences.iter().filter_map(|difference| difference.subject()?.lease).collect();
             let states = self.client.lease_states(&ids, Consistency::Linearizable).await?;
-            let is_granted = ids
-                .into_iter()
-                .zip(states)
-                .map(|(id, state)| (id, state.is_some_and(|lease| !lease.is_of_key)))
-                .collect();
-            self.ready
-                .extend(differences.into_iter().filter_map(|difference| difference.step(&is_granted, self.ttl_ms)));
+            let is_granted =
+                ids.into_iter().zip(states).filter_map(|(id, state)| Some((id, !state?.is_of_key))).collect();
+
+            for difference in differences {
+                let is_lock = !self.with_locks && difference.is_lock(&is_granted);
+                let Some(step) = difference.step(&is_granted, self.ttl_ms) else { continue };
+                self.ready.push_back(if is_lock && step.writes() {
+                    Step { action: Action::LeaveLock, ..step }
+                } else {
+                    step
+                });
+            }
         }
         Ok(self.ready.pop_front())
     }
@@ -104,6 +125,9 @@ impl<'a> Steps<'a> {
         while differences.len() < DIFFERENCES_AT_ONCE.0 && size_bytes < DIFFERENCES_AT_ONCE.1 {
             let Some(key) = self.then.peek().await?.into_iter().chain(self.now.peek().await?).min() else { break };
             let (then, now) = (self.then.take(&key), self.now.take(&key));
+            if key.starts_with(JOURNAL_PREFIX.as_bytes()) {
+                continue;
+            }
             if then.as_ref().map(|item| (&item.value, item.lease)) != now.as_ref().map(|item| (&item.value, item.lease))
             {
                 size_bytes += then.iter().chain(&now).map(|item| item.key.len() + item.value.len()).sum::<usize>();
@@ -115,7 +139,19 @@ impl<'a> Steps<'a> {
 }
 
 impl Difference {
-    /// `is_granted` says of each lease whether keys can still be attached to it.
+    /// What would be restored, or else deleted.
+    fn subject(&self) -> Option<&KeyValue> {
+        self.then.as_ref().or(self.now.as_ref())
+    }
+
+    fn is_lock(&self, is_granted: &BTreeMap<LeaseId, bool>) -> bool {
+        let Some(KeyValue { key, lease: Some(id), .. }) = self.subject() else { return false };
+        // The kind of an ended lease is unknown. Then a short number at the end of a key may equal its ID by chance.
+        let was_granted = is_granted.get(id).copied().unwrap_or_else(|| key.ends_with(id.to_string().as_bytes()));
+        is_store_lock(key, was_granted.then_some(*id))
+    }
+
+    /// `is_granted` says of each lease that exists whether keys can be attached to it.
     fn step(self, is_granted: &BTreeMap<LeaseId, bool>, ttl_ms: Option<u64>) -> Option<Step> {
         let Self { then, now } = self;
         let seen = now.as_ref().map(|now| now.mod_revision);

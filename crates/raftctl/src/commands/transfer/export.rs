@@ -114,7 +114,7 @@ impl Export {
         let mut file = open_backup(source)?;
         let (mut progress, mut checked) = (Progress::begin(), 0);
         let mut redis = BackupCheck::new();
-        let rest = read_backup(&mut file, source, None, &mut |block| redis.push(block), |keys| {
+        let rest = read_backup(&mut file, 0, source, None, &mut |block| redis.push(block), |keys| {
             checked += keys.len() as u64;
             progress.update(|| format!("checked {}", counted(checked, "key")));
             Ok(true)
@@ -131,7 +131,7 @@ impl Export {
             Record::new(key, value, lease.map(|id| leases.get(&id).map_or(0, |lease| lease.left_ms)))
         };
         let end = Keys::Prefix(self.prefix.clone()).end();
-        read_backup(&mut file, source, past, &mut |_| {}, |keys| {
+        read_backup(&mut file, 0, source, past, &mut |_| {}, |keys| {
             let is_past_the_end = keys.last().zip(end.as_ref()).is_some_and(|(last, end)| last.key >= end);
             let records =
                 Vec::from_iter(keys.into_iter().filter(|item| item.key.starts_with(&self.prefix)).map(record));

@@ -119,7 +119,6 @@ impl ImportFile {
                 for record in chunk {
                     writer.push(record.put()).await?;
                 }
-                writer.unmet.clear();
                 progress.update(|| format!("imported {} of {}", writer.keys, counted(total, "key")));
             }
             Ok(writer.flush().await?)

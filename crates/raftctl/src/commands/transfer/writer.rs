@@ -1,4 +1,4 @@
-//! Writes the records of an import or a revert. If the cluster is far away, several transactions are in flight.
+//! Writes the records of an import. If the cluster is far away, several transactions are in flight.
 //!
 //! Those may be applied in any order, and the last record of a key must win. So a transaction starts early only while the keys
 //! ascend, as those of an export do.
@@ -17,7 +17,7 @@ const MAX_IN_FLIGHT: usize = 8;
 /// A transaction that takes more round trips than this has waited for the link or the nodes, and not only for the distance.
 const QUEUED_AFTER_ROUND_TRIPS: u32 = 4;
 
-pub(crate) struct Writer {
+pub(super) struct Writer {
     client: Client,
     /// A key is written only if it passes this test, which an absent key must pass.
     condition: Option<Test>,
@@ -31,11 +31,9 @@ pub(crate) struct Writer {
     /// What the last one has learned of the servers' limits.
     max_ops: usize,
     /// The keys that were written.
-    pub(crate) keys: u64,
-    /// The keys whose conditions have failed, until the caller takes them.
-    pub(crate) unmet: Vec<Bytes>,
+    pub(super) keys: u64,
     /// The revision of the last write.
-    pub(crate) revision: Option<u64>,
+    pub(super) revision: Option<u64>,
 }
 
 /// The end of a task that writes some records.
@@ -47,7 +45,7 @@ struct Written {
 }
 
 impl Writer {
-    pub(crate) fn new(client: &Client, condition: Option<Test>) -> Self {
+    pub(super) fn new(client: &Client, condition: Option<Test>) -> Self {
         Self {
             client: client.clone(),
             condition,
@@ -58,12 +56,11 @@ impl Writer {
             window: 1,
             max_ops: MAX_OPS,
             keys: 0,
-            unmet: Vec::new(),
             revision: None,
         }
     }
 
-    pub(crate) async fn push(&mut self, record: Put) -> Result<(), Error> {
+    pub(super) async fn push(&mut self, record: Put) -> Result<(), Error> {
         let is_full = self.waiting.len() >= self.max_ops || self.waiting_bytes + size_bytes(&record) > MAX_BYTES;
         if is_full {
             self.start().await?;
@@ -74,13 +71,13 @@ impl Writer {
     }
 
     /// Writes the rest.
-    pub(crate) async fn flush(&mut self) -> Result<(), Error> {
+    pub(super) async fn flush(&mut self) -> Result<(), Error> {
         self.start().await?;
         self.wait_for_all().await
     }
 
     /// Waits for the transactions in flight, so that [`Self::keys`] counts them. Returns the first error.
-    pub(crate) async fn wait_for_all(&mut self) -> Result<(), Error> {
+    pub(super) async fn wait_for_all(&mut self) -> Result<(), Error> {
         let mut result = Ok(());
         while !self.in_flight.is_empty() {
             result = result.and(self.wait_for_one().await);
@@ -106,7 +103,6 @@ impl Writer {
         let Some(joined) = self.in_flight.join_next().await else { return Ok(()) };
         let Written { result, done, max_ops, took } = joined.expect("writes neither panic nor are they aborted");
         self.keys += done.set;
-        self.unmet.extend(done.unmet);
         self.revision = self.revision.max(done.revision);
         self.max_ops = self.max_ops.min(max_ops);
 

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::SystemTime;
 
+use kv_client::undo_file::Removal;
 use kv_client::{KeyValue, Keys, LeaseId};
 use kv_store::Stamp;
 use kv_store::protocol::ImportedLease;
@@ -13,7 +14,8 @@ use redis_state::layout::{Head, Number, Region, full_name};
 
 use super::options::Options;
 use super::spool::{Records, Spool};
-use crate::commands::transfer::backup_file::{open_backup, read_backup};
+use crate::commands::revert::steps::JOURNAL_PREFIX;
+use crate::commands::transfer::backup_file::{open_for_revert, read_backup};
 use crate::commands::transfer::input::Source;
 use crate::error::CommandError;
 use crate::output::units;
@@ -31,55 +33,90 @@ pub(super) struct Contents {
     pub(super) redis: RedisContents,
     /// Whether it has Redis keys, and none is selected.
     pub(super) omits_redis: bool,
+    pub(super) extent: Extent,
+    /// Identifies the file's contents, whatever its name or its compression.
+    pub(super) origin: Vec<u8>,
+}
+
+/// What the file offers for a revert.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Extent {
+    WholeBackup,
+    /// What one request has removed.
+    Request,
+    /// What an entry has removed that may hold the requests of several clients.
+    SharedEntry,
 }
 
 impl Contents {
     pub(super) fn read(Options { keys, source, into_database, .. }: &Options) -> Result<Self, CommandError> {
-        let mut file = open_backup(source)?;
+        let (mut file, removal, offset) = open_for_revert(source).map_err(|error| source.error(error))?;
+        let removal = removal.as_ref();
         let mut store = Spool::new()?;
         let mut redis = RedisContents::new()?;
         let mut restoring = Restoring::checking();
         let mut checked = Ok(());
         let selects_redis = redis_data::may_be_meant(keys);
         let mut take_annex = |block: &[u8]| {
-            let mut add = |key: &[u8], value: &[u8]| _ = selects_redis.then(|| redis.add(keys, key, value));
+            let mut add = |key: &[u8], value: &[u8]| _ = selects_redis.then(|| redis.add(keys, removal, key, value));
             checked = checked.and_then(|()| restoring.push_visiting(block, &mut add));
         };
+        let is_selected = |key: &[u8]| {
+            keys.contains(key)
+                && !key.starts_with(JOURNAL_PREFIX.as_bytes())
+                && removal.is_none_or(|removal| removal.has_store_key(key))
+        };
+
         let mut progress = Progress::begin();
-        let end = read_backup(&mut file, source, None, &mut take_annex, |items| {
-            for KeyValue { key, value, lease, .. } in items.iter().filter(|item| keys.contains(&item.key)) {
+        let end = read_backup(&mut file, offset, source, None, &mut take_annex, |items| {
+            for KeyValue { key, value, lease, .. } in items.iter().filter(|item| is_selected(&item.key)) {
                 store.push([key, value, lease.map(|id| id.0.get().to_le_bytes()).as_slice().as_flattened()]);
             }
             progress.update(|| format!("reading the backup: {} of the store selected", units::size(store.size_bytes)));
             Ok(true)
         })?;
         let (rest, _, stamp) = end.expect("it was read to its end");
-        let omits_redis = redis.databases.is_empty() && restoring.summary().is_some_and(|summary| summary.keys > 0);
+        let summary = restoring.summary().unwrap_or_default();
+        let has_redis = removal.map_or(summary.keys > 0, |removal| !removal.redis_pairs.is_empty());
+        let omits_redis = redis.databases.is_empty() && has_redis;
         checked.and_then(|()| restoring.finish()).map_err(|error| source.error(error))?;
 
         if store.size_bytes == 0 && redis.databases.is_empty() {
             let hint = if omits_redis { "; its Redis keys are named redis/DB/KEY" } else { "" };
-            return Err(
-                source.error(format!("it has none of these keys; check that it is from before the mistake{hint}"))
-            );
+            return Err(source.error(match removal {
+                Some(removal) => format!("entry {} has removed none of these keys{hint}", removal.index),
+                None => format!("it has none of these keys; check that it is from before the mistake{hint}"),
+            }));
         }
         if into_database.is_some() && redis.databases.len() != 1 {
             return Err(
                 source.error("--into-database needs the keys of one database; select them with --prefix redis/DB/")
             );
         }
+
+        let extent =
+            removal.map_or(
+                Extent::WholeBackup,
+                |removal| if removal.is_shared { Extent::SharedEntry } else { Extent::Request },
+            );
+        let index = removal.map_or(0, |removal| removal.index);
+        let position = [index, rest.revision.0, stamp.0, summary.progress.epoch, summary.progress.parts];
+        let origin = [position.map(u64::to_le_bytes).as_flattened(), &summary.hash.to_le_bytes()].concat();
         let metadata = if let Source::File(path) = source { path.metadata() } else { file.metadata() };
         let date = metadata.and_then(|metadata| metadata.modified()).ok();
         let redis = RedisContents { heads: redis.heads.finish()?, elements: redis.elements.finish()?, ..redis };
-        Ok(Self { store: store.finish()?, leases: rest.leases, stamp, date, redis, omits_redis })
+        Ok(Self { store: store.finish()?, leases: rest.leases, stamp, date, redis, omits_redis, extent, origin })
     }
 }
 
 /// A backup has the names of a database first, and then the elements of its collections in the order of their numbers.
 #[derive(Debug)]
 pub(super) struct RedisContents {
-    /// The database, the name and the head of each key.
+    /// For each key: its database, whether it has only shrunk, and its number; its name; and its head.
     pub(super) heads: Spool<3>,
+    /// How many keys and pairs the backup has, selected or not.
+    pub(super) all_keys: usize,
+    all_pairs: u64,
     /// Each element and its value.
     elements: Spool<2>,
     /// Where the elements of each collection lie, by its database and number.
@@ -92,6 +129,8 @@ impl RedisContents {
     fn new() -> Result<Self, CommandError> {
         Ok(Self {
             heads: Spool::new()?,
+            all_keys: 0,
+            all_pairs: 0,
             elements: Spool::new()?,
             places: Vec::new(),
             is_sorted: true,
@@ -100,17 +139,28 @@ impl RedisContents {
     }
 
     /// Returns `None` for a pair that is not needed.
-    fn add(&mut self, selected: &Keys, key: &[u8], value: &[u8]) -> Option<()> {
+    fn add(&mut self, selected: &Keys, removal: Option<&Removal>, key: &[u8], value: &[u8]) -> Option<()> {
+        let rank = self.all_pairs;
+        self.all_pairs += 1;
         let (first_byte, rest) = key.split_first()?;
-        match Region::at(*first_byte)? {
-            (Region::Heads, database) if selected.contains(&full_name(database, rest)) => {
+        let (region, database) = Region::at(*first_byte)?;
+        let key_number = self.all_keys;
+        self.all_keys += usize::from(region == Region::Heads);
+        if removal.is_some_and(|removal| !removal.has_redis_pair(rank)) {
+            return None;
+        }
+
+        match region {
+            Region::Heads if selected.contains(&full_name(database, rest)) => {
                 self.databases.insert(database);
-                self.heads.push([&[database], rest, value]);
+                let has_shrunk = removal.is_some_and(|removal| removal.shrunk_heads.binary_search(&rank).is_ok());
+                let facts = [&[database, has_shrunk.into()][..], &(key_number as u64).to_le_bytes()].concat();
+                self.heads.push([&facts, rest, value]);
                 let (head, _) = Head::decode(value)?;
                 self.places.push(((database, head.number?), 0..0));
                 self.is_sorted = false;
             }
-            (Region::Elements, database) => {
+            Region::Elements => {
                 if !std::mem::replace(&mut self.is_sorted, true) {
                     self.places.sort_unstable_by_key(|(collection, _)| *collection);
                 }
@@ -124,7 +174,7 @@ impl RedisContents {
                 place.end = self.elements.size_bytes;
             }
             // A head has its deadline too, and the job of a receipt was on its way to a worker.
-            (Region::Heads | Region::Deadlines | Region::Receipts, _) => {}
+            Region::Heads | Region::Deadlines | Region::Receipts => {}
         }
         Some(())
     }

@@ -1,7 +1,10 @@
 //! What becomes of each key of the backup, and how that is reported.
 
+use std::collections::BTreeSet;
+
 use raftd_syntax::progress::Progress;
 
+use crate::commands::revert::risks::Risk;
 use crate::output::json::{Json, bytes_field, joined, json};
 use crate::output::text::{Text, tabbed};
 use crate::output::{Report, Sink};
@@ -18,6 +21,12 @@ pub(super) enum Decision {
     Skip,
     /// It has the contents that it had.
     Equal,
+    /// It looks like a lock.
+    Lock,
+    /// Its old elements cannot come back with these flags, so the revert is incomplete.
+    Hold,
+    /// An earlier run has written it.
+    Earlier,
 }
 
 impl Decision {
@@ -34,6 +43,9 @@ pub(super) struct Counts {
     pub(super) kept: u64,
     pub(super) expired: u64,
     pub(super) equal: u64,
+    pub(super) locks: u64,
+    pub(super) held: u64,
+    pub(super) earlier: u64,
 }
 
 impl Counts {
@@ -46,6 +58,7 @@ impl Counts {
 pub(super) struct Ledger<'a> {
     sink: &'a mut dyn Sink,
     counts: Counts,
+    pub(super) risks: BTreeSet<Risk>,
     shown_writes: u64,
     is_read: bool,
     progress: Progress,
@@ -53,7 +66,7 @@ pub(super) struct Ledger<'a> {
 
 impl<'a> Ledger<'a> {
     pub(super) fn new(sink: &'a mut dyn Sink, counts: Counts, shown_writes: u64) -> Self {
-        Self { sink, counts, shown_writes, is_read: true, progress: Progress::begin() }
+        Self { sink, counts, risks: BTreeSet::new(), shown_writes, is_read: true, progress: Progress::begin() }
     }
 
     pub(super) fn add(&mut self, decision: Decision, key: &[u8]) {
@@ -64,6 +77,9 @@ impl<'a> Ledger<'a> {
             Decision::Keep => (&mut self.counts.kept, Some("keep")),
             Decision::Skip => (&mut self.counts.expired, Some("skip")),
             Decision::Equal => (&mut self.counts.equal, None),
+            Decision::Lock => (&mut self.counts.locks, Some("lock")),
+            Decision::Hold => (&mut self.counts.held, Some("hold")),
+            Decision::Earlier => (&mut self.counts.earlier, None),
         };
         *count += 1;
         let is_shown = !decision.writes() || self.counts.writes() <= self.shown_writes;
@@ -80,9 +96,15 @@ impl<'a> Ledger<'a> {
         self.show_progress();
     }
 
+    pub(super) fn show_compared(&mut self, count: usize) {
+        self.progress.update(|| format!("compared {count} Redis keys"));
+    }
+
     fn show_progress(&mut self) {
-        let Counts { set, merged, kept, expired, equal } = self.counts;
-        self.progress.update(|| format!("{} keys of the backup", set + merged + kept + expired + equal));
+        let Counts { set, merged, kept, expired, equal, locks, held, earlier } = self.counts;
+        self.progress.update(|| {
+            format!("{} keys of the backup", set + merged + kept + expired + equal + locks + held + earlier)
+        });
     }
 
     /// Also returns whether all lines were read.

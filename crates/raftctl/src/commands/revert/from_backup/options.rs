@@ -23,6 +23,7 @@ pub(super) struct Options {
     pub(super) into_database: Option<u8>,
     /// For keys whose expiry has ended.
     pub(super) ttl_ms: Option<u64>,
+    pub(super) with_locks: bool,
     pub(super) is_dry_run: bool,
     pub(super) asks: bool,
 }
@@ -48,6 +49,7 @@ impl Options {
             merge_at,
             into_database: into_database.map(|database| database as u8),
             ttl_ms: arguments.value("--ttl").map(time_to_live).transpose()?,
+            with_locks: arguments.has("--with-locks"),
             is_dry_run: arguments.has("--dry-run"),
             asks: !arguments.has("--yes"),
         })

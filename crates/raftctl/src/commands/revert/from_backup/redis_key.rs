@@ -2,21 +2,27 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use bytes::Bytes;
+use bytes::{Buf, Bytes};
 use redis_state::elements::{StreamPart, scored_member};
 use redis_state::layout::{Head, Kind, full_name};
 
-use super::contents::Contents;
+use super::contents::{Contents, Extent};
+use super::ledger::Decision;
 use super::options::{End, Options};
 use super::spool::Records;
 use crate::commands::redis_copy::piece::Piece;
 use crate::commands::redis_copy::stream::{Counters, Entry, Group, Pending};
 use crate::error::CommandError;
 
+/// A journal counts pages, so their size is a part of its format.
 const PAGE_ELEMENTS: usize = 1_000;
 const PAGE_BYTES: u64 = 1 << 20;
 
 pub(super) struct RedisKey<'a> {
+    /// Its place among all Redis keys of the backup.
+    pub(super) number: usize,
+    /// Whether these are only the elements that the mistake has taken from a larger collection.
+    pub(super) has_shrunk: bool,
     /// The one that it is written to.
     pub(super) database: u8,
     pub(super) name: Bytes,
@@ -28,19 +34,33 @@ pub(super) struct RedisKey<'a> {
     elements: Records<'a, 2>,
 }
 
-impl<'a> RedisKey<'a> {
-    pub(super) fn of(
-        record: [Bytes; 3],
-        contents: &'a Contents,
-        options: &Options,
-        now_ms: i64,
-    ) -> Result<Self, CommandError> {
-        let [database, name, stored] = record;
+/// The selected keys, in the order of the backup.
+pub(super) struct RedisKeys<'a> {
+    pub(super) heads: Records<'a, 3>,
+    contents: &'a Contents,
+    options: &'a Options,
+}
+
+impl<'a> RedisKeys<'a> {
+    pub(super) fn new(contents: &'a Contents, options: &'a Options) -> Self {
+        Self { heads: contents.redis.heads.all(), contents, options }
+    }
+
+    /// There must be another key.
+    pub(super) fn next(&mut self, now_ms: i64) -> Result<RedisKey<'a>, CommandError> {
+        let Self { heads, contents, options } = self;
+        let [mut facts, name, stored] = heads.next()?.expect("the caller knows how many keys there are");
+        let database = facts.get_u8();
+        let has_shrunk = facts.get_u8() != 0;
+        let number = facts.get_u64_le() as usize;
+
         let unknown = || options.source.error("it has a Redis key of an unknown type; upgrade raftctl");
-        let ((head, string), &database) = Head::decode(&stored).zip(database.first()).ok_or_else(unknown)?;
+        let (head, string) = Head::decode(&stored).ok_or_else(unknown)?;
         let renewed_ms =
             options.ttl_ms.filter(|_| head.has_expired(now_ms)).map(|ttl_ms| now_ms.saturating_add_unsigned(ttl_ms));
-        Ok(Self {
+        Ok(RedisKey {
+            number,
+            has_shrunk,
             database: options.into_database.unwrap_or(database),
             name,
             kind: head.kind,
@@ -48,6 +68,19 @@ impl<'a> RedisKey<'a> {
             short_string: head.number.is_none().then(|| stored.slice_ref(string)),
             elements: contents.redis.elements_of(database, head),
         })
+    }
+}
+
+impl<'a> RedisKey<'a> {
+    /// Whether workers may be waiting for its elements.
+    pub(super) const fn may_be_queue(&self) -> bool {
+        matches!(self.kind, Kind::List | Kind::SortedSet | Kind::Stream)
+    }
+
+    /// The decision if other contents stay in its place. Only an undo file proves that jobs are missing then.
+    pub(super) fn kept(&self, extent: Extent) -> Decision {
+        let lacks_jobs = extent != Extent::WholeBackup && self.may_be_queue() && self.deadline_ms.is_none();
+        if lacks_jobs || self.has_shrunk { Decision::Hold } else { Decision::Keep }
     }
 
     pub(super) fn full_name(&self) -> Vec<u8> {

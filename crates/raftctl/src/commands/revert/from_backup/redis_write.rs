@@ -1,24 +1,26 @@
 //! Writes the Redis keys, with commands that leave alone what the application writes meanwhile.
 //!
-//! A collection is built under a temporary name, and renamed when it is whole. Nothing is repeated after a lost connection, since
-//! workers may already have run the jobs of a queue that did arrive.
+//! A collection is built under a temporary name, and renamed when it is whole. Workers take jobs as soon as they see
+//! them, so the types that hold data are written before those that refer to it.
 
 use std::collections::HashMap;
-use std::hash::{BuildHasher, RandomState};
+use std::hash::BuildHasher;
 
 use bytes::Bytes;
-use redis_resp::{Reply, format_double};
+use redis_resp::format_double;
 use redis_state::layout::Kind;
 use tokio::time::Instant;
 
-use super::contents::Contents;
+use super::contents::{Contents, Extent};
 use super::ledger::{Decision, Ledger};
 use super::options::{End, Options};
-use super::redis_key::RedisKey;
+use super::redis_journal::{Merged, Record, RedisJournal};
+use super::redis_key::{RedisKey, RedisKeys};
+use super::redis_plan::RedisPlan;
+use super::references::hold_dangling_queues;
 use crate::commands::redis_copy::endpoint::Endpoint;
-use crate::commands::redis_copy::error::Side;
 use crate::commands::redis_copy::head::length_request;
-use crate::commands::redis_copy::link::{Request, integer, is_gone, strings};
+use crate::commands::redis_copy::link::{Request, integer, strings};
 use crate::commands::redis_copy::piece::{Piece, chunked};
 use crate::commands::redis_copy::tally::SharedTally;
 use crate::error::{CommandError, FailureKind};
@@ -33,69 +35,110 @@ const TEMPORARY_SECONDS: u64 = 600;
 /// So many elements of a present list are read at once.
 const READ_ELEMENTS: usize = 1_000;
 
+/// The order of the types. A scheduler moves jobs from a sorted set to a list, which should have its old jobs by then.
+const DATA: &[Kind] = &[Kind::String, Kind::Hash];
+const REFERENCES: [&[Kind]; 3] = [&[Kind::Set], &[Kind::List, Kind::Stream], &[Kind::SortedSet]];
+
 pub(super) async fn write(
     session: &Session,
     options: &Options,
     contents: &Contents,
-    decisions: &[Decision],
+    plan: &RedisPlan,
     ledger: &mut Ledger<'_>,
 ) -> Result<(), CommandError> {
-    if !decisions.iter().any(|decision| decision.writes()) {
+    if !plan.decisions.iter().any(|decision| decision.writes()) {
         return Ok(());
     }
     let tally = SharedTally::default();
-    let mut cluster = Endpoint::of_cluster(session, &tally).await?;
-    let began_ms = cluster.time_ms().await?;
-    let began = Instant::now();
-    let suffix = format!(":reverting:{:016x}", RandomState::new().hash_one(began_ms));
-    let mut writer = Writer { cluster, ledger, suffix, requests: Vec::new(), size_bytes: 0, finished: Vec::new() };
-    let mut heads = contents.redis.heads.all();
-    for &decision in decisions {
-        let Some(record) = heads.next()?.filter(|_| decision.writes()) else { continue };
-        let now_ms = began_ms + began.elapsed().as_millis() as i64;
-        let key = RedisKey::of(record, contents, options, now_ms)?;
-        if writer.is_full() || writer.cluster.database() != u32::from(key.database) {
-            writer.flush().await?;
-            writer.cluster.select(key.database.into()).await?;
-        }
-        // A busy queue is often missing for a moment, so it is merged even if the plan has not found it.
-        match key.merge_at(options) {
-            _ if key.has_expired(now_ms) => writer.ledger.add(Decision::Skip, &key.full_name()),
-            Some(end) if key.kind == Kind::List => writer.merge_list(&key, decision, end).await?,
-            Some(_) => writer.merge(&key, decision).await?,
-            None if key.kind == Kind::String => writer.set_string(&key, decision)?,
-            None => writer.set_collection(&key, decision, now_ms).await?,
-        }
+    let mut writer = Writer {
+        cluster: Endpoint::of_cluster(session, &tally).await?,
+        options,
+        contents,
+        ledger,
+        journal: plan.journal.clone(),
+        decisions: plan.decisions.clone(),
+        place: 0,
+        requests: Vec::new(),
+        size_bytes: 0,
+        record: Record::default(),
+        finished: Vec::new(),
+    };
+
+    writer.write_all(DATA, &plan.decisions).await?;
+    // The application may have created a hash since the plan was made.
+    if writer.decisions != plan.decisions {
+        hold_dangling_queues(&mut writer.cluster, options, contents, &mut writer.decisions).await?;
     }
-    writer.flush().await
+    for kinds in REFERENCES {
+        writer.write_all(kinds, &plan.decisions).await?;
+    }
+    Ok(())
 }
 
 /// A key whose last request waits for its transaction.
 struct Finished {
     full_name: Vec<u8>,
-    decision: Decision,
-    /// The place of the request whose reply says whether it was written, if that is in doubt.
-    verdict_at: Option<usize>,
+    number: usize,
+    place: usize,
+    /// The decision if the application has been first.
+    otherwise: Decision,
 }
 
 struct Writer<'a, 'b> {
     cluster: Endpoint<'a>,
+    options: &'a Options,
+    contents: &'a Contents,
     ledger: &'a mut Ledger<'b>,
-    /// Of temporary keys. They keep their prefix, for which the user has the rights.
-    suffix: String,
+    journal: RedisJournal,
+    /// Those of the plan, corrected by what has happened since, and the place of the present key among them.
+    decisions: Vec<Decision>,
+    place: usize,
+    /// The next transaction.
     requests: Vec<Request>,
     size_bytes: usize,
+    record: Record,
     finished: Vec<Finished>,
 }
 
 impl Writer<'_, '_> {
+    async fn write_all(&mut self, kinds: &[Kind], planned: &[Decision]) -> Result<(), CommandError> {
+        let began_ms = self.cluster.time_ms().await?;
+        let began = Instant::now();
+        let mut keys = RedisKeys::new(self.contents, self.options);
+        for (place, &decision) in planned.iter().enumerate() {
+            let now_ms = began_ms + began.elapsed().as_millis() as i64;
+            let key = keys.next(now_ms)?;
+            if !decision.writes() || !kinds.contains(&key.kind) {
+                continue;
+            }
+            if self.is_full() || self.cluster.database() != u32::from(key.database) {
+                self.flush().await?;
+                self.cluster.select(key.database.into()).await?;
+            }
+
+            self.place = place;
+            // A busy queue is often missing for a moment, so it is merged even if the plan has not found it.
+            let new_merge = key.merge_at(self.options).map(|end| Merged { end, pages: 0 });
+            match self.journal.merged(key.number).or(new_merge) {
+                _ if self.decisions.get(place) == Some(&Decision::Hold) => {
+                    self.ledger.add(Decision::Hold, &key.full_name())
+                }
+                _ if key.has_expired(now_ms) => self.ledger.add(Decision::Skip, &key.full_name()),
+                Some(earlier) => self.merge(&key, decision, earlier).await?,
+                None if key.kind == Kind::String => self.set_string(&key, decision)?,
+                None => self.set_collection(&key, decision, now_ms).await?,
+            }
+        }
+        self.flush().await
+    }
+
     fn set_string(&mut self, key: &RedisKey<'_>, decision: Decision) -> Result<(), CommandError> {
         let mut set =
             Request::on("SET", &key.name).bytes(&key.string()?).all((decision == Decision::Set).then_some("NX"));
         if let Some(deadline_ms) = key.deadline_ms {
             set = set.text("PXAT").text(deadline_ms);
         }
-        self.finish(key, decision, Some(set));
+        self.publish(key, decision, set);
         Ok(())
     }
 
@@ -105,7 +148,10 @@ impl Writer<'_, '_> {
         decision: Decision,
         now_ms: i64,
     ) -> Result<(), CommandError> {
-        let temporary = Bytes::from([&key.name, self.suffix.as_bytes()].concat());
+        // It keeps the prefix, for which the user has the rights. An interrupted run may have left it half built.
+        let temporary = Bytes::from([&*key.name, &self.journal.suffix].concat());
+        self.push([Request::on("DEL", &temporary)]);
+
         let mut frame = (key.kind == Kind::Stream).then(|| key.stream_frame(now_ms)).transpose()?;
         let mut was_visible = false;
         while let Some(frame) = &mut frame
@@ -127,7 +173,7 @@ impl Writer<'_, '_> {
         }
         self.push(key.deadline_ms.map(|deadline_ms| Request::on("PEXPIREAT", &temporary).text(deadline_ms)));
         let rename = if decision == Decision::Overwrite { "RENAME" } else { "RENAMENX" };
-        self.finish(key, decision, Some(Request::on(rename, &temporary).bytes(&key.name)));
+        self.publish(key, decision, Request::on(rename, &temporary).bytes(&key.name));
         self.push([Request::on("DEL", &temporary)]);
         Ok(())
     }
@@ -156,36 +202,36 @@ impl Writer<'_, '_> {
         Err(CommandError::new(FailureKind::Conflict, format!("another client has changed {}", printable(temporary))))
     }
 
-    /// Fields and members that exist keep their values and scores.
-    async fn merge(&mut self, key: &RedisKey<'_>, decision: Decision) -> Result<(), CommandError> {
-        let mut pages = key.pages();
-        while let Some(piece) = pages.next()? {
-            self.make_room().await?;
-            if let Piece::Fields(fields) = &piece {
-                self.push(fields.iter().map(|field| Request::on("HSETNX", &key.name).all(field)));
-            } else if let Piece::Scores(scores) = &piece {
-                let pairs = scores.iter().map(|(member, score)| [format_double(*score).into(), member.clone()]);
-                self.push(chunked(&Request::on("ZADD", &key.name).text("NX"), pairs));
-            } else {
-                self.push(piece.writes(&key.name));
-            }
-        }
-        self.finish(key, decision, None);
-        Ok(())
-    }
+    /// Adds the old elements that the collection lacks, except those that an `earlier` run has added.
+    async fn merge(&mut self, key: &RedisKey<'_>, decision: Decision, earlier: Merged) -> Result<(), CommandError> {
+        // What an entry has removed is certainly missing, so an equal element is another job.
+        let compares =
+            key.kind == Kind::List && decision == Decision::Merge && self.contents.extent == Extent::WholeBackup;
+        let mut present = if compares { self.read_list(&key.name).await? } else { Multiset::default() };
 
-    /// Adds the old elements that the list lacks, in their old order.
-    async fn merge_list(&mut self, key: &RedisKey<'_>, decision: Decision, end: End) -> Result<(), CommandError> {
-        let mut present =
-            if decision == Decision::Merge { self.read_list(&key.name).await? } else { Multiset::default() };
-        let push = Request::on(if end == End::Left { "LPUSH" } else { "RPUSH" }, &key.name);
-        for mut page in outwards(key.pages().starts()?, end) {
-            let Some(Piece::Elements(elements)) = page.next()? else { continue };
-            self.make_room().await?;
-            let missing = outwards(elements, end).into_iter().filter(|element| !present.take(element));
-            self.push(chunked(&push, missing.map(|element| [element])));
+        let end = earlier.end;
+        for (pages, mut page) in outwards(key.pages().starts()?, end).into_iter().enumerate() {
+            let Some(piece) = page.next()? else { continue };
+            // The pages of the earlier run account for their elements in `present`.
+            let requests = merging_requests(&key.name, piece, end, &mut present);
+            if pages < earlier.pages {
+                continue;
+            }
+            if self.is_full() {
+                self.record.merging = Some((key.number, Merged { end, pages }));
+                self.record.require_same_type(key);
+                self.flush().await?;
+                if self.journal.merged(key.number).is_none() {
+                    self.report_later(key);
+                    return Ok(());
+                }
+            }
+            self.push(requests);
         }
-        self.finish(key, decision, None);
+
+        self.record.require_same_type(key);
+        self.record.finish(key.number);
+        self.report_later(key);
         Ok(())
     }
 
@@ -208,40 +254,58 @@ impl Writer<'_, '_> {
         self.requests.extend(requests.into_iter().inspect(|request| self.size_bytes += request.size_bytes()));
     }
 
-    fn finish(&mut self, key: &RedisKey<'_>, decision: Decision, deciding: Option<Request>) {
-        let verdict_at = deciding.is_some().then_some(self.requests.len());
-        self.finished.push(Finished { full_name: key.full_name(), decision, verdict_at });
-        self.push(deciding);
+    /// Adds the request that shows the whole key.
+    fn publish(&mut self, key: &RedisKey<'_>, decision: Decision, request: Request) {
+        if decision == Decision::Set {
+            self.record.require_missing(key);
+        }
+        self.record.finish(key.number);
+        self.push([request]);
+        self.report_later(key);
+    }
+
+    fn report_later(&mut self, key: &RedisKey<'_>) {
+        let otherwise = key.kept(self.contents.extent);
+        self.finished.push(Finished { full_name: key.full_name(), number: key.number, place: self.place, otherwise });
     }
 
     const fn is_full(&self) -> bool {
-        self.requests.len() >= TRANSACTION_REQUESTS || self.size_bytes >= TRANSACTION_BYTES
-    }
-
-    async fn make_room(&mut self) -> Result<(), CommandError> {
-        if self.is_full() { self.flush().await } else { Ok(()) }
+        self.requests.len() >= TRANSACTION_REQUESTS
+            || self.finished.len() >= TRANSACTION_REQUESTS
+            || self.size_bytes >= TRANSACTION_BYTES
     }
 
     async fn flush(&mut self) -> Result<(), CommandError> {
-        let requests = std::mem::take(&mut self.requests);
+        if self.requests.is_empty() && self.finished.is_empty() {
+            return Ok(());
+        }
         self.size_bytes = 0;
-        let mut replies = self.cluster.transact(&requests).await?;
-        for finished in &mut self.finished {
-            match finished.verdict_at.and_then(|place| replies.get_mut(place)) {
-                Some(Reply::Null | Reply::Integer(0)) => finished.decision = Decision::Keep,
-                // Its deadline has just passed, so there was nothing to rename.
-                Some(reply) if is_gone(reply) => {
-                    *reply = Reply::OK;
-                    finished.decision = Decision::Skip;
-                }
-                Some(_) | None => {}
+        let record = std::mem::take(&mut self.record);
+        self.journal.commit(&mut self.cluster, &record, std::mem::take(&mut self.requests)).await?;
+
+        for Finished { full_name, number, place, otherwise } in self.finished.drain(..) {
+            let decision = self.decisions.get_mut(place).expect("each key has a decision");
+            if !self.journal.has_written(number) {
+                *decision = otherwise;
             }
+            self.ledger.add(*decision, &full_name);
         }
-        for (request, reply) in requests.iter().zip(replies) {
-            request.checked(Side::Cluster, reply)?;
-        }
-        self.finished.drain(..).for_each(|finished| self.ledger.add(finished.decision, &finished.full_name));
         Ok(())
+    }
+}
+
+/// Fields and members that exist keep their values and scores. A list gets the elements that are not `present`, in their old order.
+fn merging_requests(name: &Bytes, piece: Piece, end: End, present: &mut Multiset) -> Vec<Request> {
+    if let Piece::Fields(fields) = &piece {
+        fields.iter().map(|field| Request::on("HSETNX", name).all(field)).collect()
+    } else if let Piece::Scores(scores) = &piece {
+        let pairs = scores.iter().map(|(member, score)| [format_double(*score).into(), member.clone()]);
+        chunked(&Request::on("ZADD", name).text("NX"), pairs)
+    } else if let Piece::Elements(elements) = piece {
+        let missing = outwards(elements, end).into_iter().filter(|element| !present.take(element));
+        chunked(&Request::on(if end == End::Left { "LPUSH" } else { "RPUSH" }, name), missing.map(|element| [element]))
+    } else {
+        piece.writes(name)
     }
 }
 

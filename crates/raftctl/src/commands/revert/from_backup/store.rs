@@ -5,13 +5,16 @@ use std::num::NonZero;
 use std::time::Duration;
 
 use bytes::Bytes;
-use kv_client::{Client, Consistency, LeaseId, Put, PutLease, Relation, Revision, Test};
+use kv_client::{Client, Compare, Consistency, Keys, LeaseId, Op, Put, PutLease, Relation, Revision, Test, Txn};
 
 use super::contents::Contents;
 use super::ledger::{Decision, Ledger};
 use super::options::Options;
+use crate::batches::{Done, MAX_BYTES, MAX_OPS};
+use crate::commands::revert::journal::{self, StoreJournal};
+use crate::commands::revert::locks::is_store_lock;
+use crate::commands::revert::risks::Risk;
 use crate::commands::revert::steps::Reader;
-use crate::commands::transfer::writer::Writer;
 use crate::error::CommandError;
 
 #[derive(Debug, Default)]
@@ -19,6 +22,7 @@ pub(super) struct StorePlan {
     decisions: Vec<Decision>,
     /// The revision with which the backup was compared.
     seen: Revision,
+    pub(super) journal: StoreJournal,
 }
 
 pub(super) async fn plan(
@@ -30,22 +34,60 @@ pub(super) async fn plan(
     if contents.store.size_bytes == 0 {
         return Ok(StorePlan::default());
     }
+    let flags = [options.ttl_ms.is_some(), options.with_locks, options.overwrites];
+    let mut journal = StoreJournal::read(client, &contents.origin, &options.keys, &flags).await?;
     let mut present = Reader::start(client, &options.keys, None).await?;
     let expiries = Expiries::read(client, options, contents).await?;
+
     let mut decisions = Vec::new();
+    let mut writes = 0;
+    let mut total_bytes = 0;
+    let mut longest_key_bytes = 0;
     let mut records = contents.store.all();
     while let Some([key, value, lease]) = records.next()? {
         let decision = match present.seek(&key).await? {
             Some(now) if now.value == value => Decision::Equal,
             Some(_) if !options.overwrites => Decision::Keep,
             _ if expiries.of(&lease).is_none() => Decision::Skip,
+            _ if !options.with_locks && is_lock(contents, &key, &lease) => Decision::Lock,
+            _ if journal.covers(&key) => Decision::Earlier,
             Some(_) => Decision::Overwrite,
             None => Decision::Set,
         };
         ledger.add(decision, &key);
         decisions.push(decision);
+        if decision.writes() {
+            writes += 1;
+            longest_key_bytes = key.len().max(longest_key_bytes);
+            total_bytes += size_bytes(&key, &value);
+            ledger.risks.extend(lease_id(&lease).map(|_| Risk::UnknownLocks));
+        }
     }
-    Ok(StorePlan { decisions, seen: present.revision() })
+
+    if writes > 0 && !options.is_dry_run {
+        journal.check_writable(client, longest_key_bytes).await?;
+    }
+    if writes > 0 && !journal.is_kept() {
+        ledger.risks.insert(Risk::NoJournal);
+    }
+    if writes >= MAX_OPS || (writes > 1 && total_bytes > MAX_BYTES) {
+        ledger.risks.insert(Risk::SeveralRevisions);
+    }
+    Ok(StorePlan { decisions, seen: present.revision(), journal })
+}
+
+fn lease_id(stored: &[u8]) -> Option<LeaseId> {
+    NonZero::new(stored.try_into().map_or(0, u64::from_le_bytes)).map(LeaseId)
+}
+
+fn is_lock(contents: &Contents, key: &[u8], lease: &[u8]) -> bool {
+    let is_granted = |id: &LeaseId| contents.leases.get(id).is_some_and(|lease| !lease.is_of_key);
+    lease_id(lease).is_some_and(|id| is_store_lock(key, Some(id).filter(is_granted)))
+}
+
+/// A conditional write names its key twice.
+const fn size_bytes(key: &[u8], value: &[u8]) -> usize {
+    2 * key.len() + value.len()
 }
 
 pub(super) async fn write(
@@ -62,7 +104,7 @@ pub(super) async fn write(
     let expiries = Expiries::read(client, options, contents).await?;
     // An absent key has the revision 0.
     let is_not_newer = Test::ModRevision(Relation::LessOrEqual, plan.seen);
-    let mut writer = Writer::new(client, Some(is_not_newer));
+    let mut batches = plan.journal.batches(client);
     let mut records = contents.store.all();
     for decision in &plan.decisions {
         let Some([key, value, lease]) = records.next()?.filter(|_| decision.writes()) else { continue };
@@ -72,17 +114,21 @@ pub(super) async fn write(
         };
         // Waiting writes that are far apart would each hold a whole buffer of the file.
         let [key, value] = [key, value].map(|bytes| Bytes::copy_from_slice(&bytes));
-        writer.push(Put { key, value: Some(value), lease }).await?;
-        report(&mut writer, ledger);
+        let write_bytes = size_bytes(&key, &value);
+        let condition = Txn::if_all([Compare::new(Keys::Key(key.clone()), is_not_newer.clone())]);
+        batches.push(Op::Txn(condition.then([Op::Put(Put { key, value: Some(value), lease })])), write_bytes).await?;
+        report(&mut batches.done, ledger)?;
     }
-    let flushed = writer.flush().await;
-    report(&mut writer, ledger);
+
+    let flushed = batches.flush().await;
+    report(&mut batches.done, ledger)?;
     Ok(flushed?)
 }
 
-fn report(writer: &mut Writer, ledger: &mut Ledger<'_>) {
-    ledger.add_set(std::mem::take(&mut writer.keys));
-    writer.unmet.drain(..).for_each(|key| ledger.add(Decision::Keep, &key));
+fn report(done: &mut Done, ledger: &mut Ledger<'_>) -> Result<(), CommandError> {
+    ledger.add_set(std::mem::take(&mut done.set));
+    done.unmet.drain(..).for_each(|key| ledger.add(Decision::Keep, &key));
+    if done.is_overtaken { Err(journal::overtaken()) } else { Ok(()) }
 }
 
 /// Lets a key expire when it would have without the mistake.
@@ -108,7 +154,7 @@ impl<'a> Expiries<'a> {
 
     /// `None` if a key with this stored lease ID has expired.
     fn of(&self, lease: &[u8]) -> Option<PutLease> {
-        let Some(id) = NonZero::new(lease.try_into().map_or(0, u64::from_le_bytes)).map(LeaseId) else {
+        let Some(id) = lease_id(lease) else {
             return Some(PutLease::None);
         };
         if self.living.contains(&id) {
