@@ -155,6 +155,7 @@ const COMMANDS: &str = r#"
     printf 'user add alice --no-password\nuser passwd alice --new-password-file password\nuser grant alice app\nuser list\n' | raftctl | shape
     shaped raftctl user add reader --no-password --readonly a,b --readwrite c
     raftd init named --nodes db1 > /dev/null; raftd init named --add-name db > /dev/null
+    raftd init moved --nodes db1,db2 > /dev/null; raftd init moved --move-node 1=db3 > /dev/null && raftd init moved --remove-node 2 > /dev/null
     export RAFTCTL_NEW_PASSWORD=secret; shaped raftctl auth enable
     raftctl --user alice --password-file password auth status
     raftctl --user alice --password-file password set a 1
@@ -173,6 +174,8 @@ const COMMANDS: &str = r#"
     shaped raftd restore --from piped.raftd --data-dir n6 --id 6 --cluster 6=127.0.0.1:7006
     shaped raftd restore --from monday.raftd --data-dir n7 --id 7 --cluster 7=127.0.0.1:7007
     raftd restore --from monday.raftd --data-dir n7 --id 7 --cluster 7=127.0.0.1:7007
+    raftd restore --from monday.raftd --config named/1/raftd.toml > /dev/null
+    raftd recover --data-dir n1 --yes --config moved/1/raftd.toml > /dev/null
     shaped raftd recover --data-dir n1 --data-dir n2 --data-dir n3
     END=$(for node in n1 n2 n3; do raftd log --data-dir $node; done | sed -E 's/index=([0-9]+) term=([0-9]+).*/\1@\2/' | sort -n | tail -n 1); shaped raftd recover --data-dir n1 --data-dir n2 --data-dir n3 --branch $END
     shaped raftd recover --data-dir n1 --data-dir n2 --data-dir n3 --yes --into n8 --id 8 --cluster 8=127.0.0.1:7008
