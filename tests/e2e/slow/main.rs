@@ -9,6 +9,7 @@ mod archive_faults;
 mod archive_s3;
 mod chart;
 mod crate_packages;
+mod drill;
 mod durability;
 mod etcd_administration;
 mod etcd_differential;

@@ -19,6 +19,8 @@ pub const USER_MOUNTS: &str = "user-mounts";
 pub const LOOP_MOUNTS: &str = "loop-mounts";
 /// The need of tests that create network namespaces with TUN devices.
 pub const NETWORK_NAMESPACES: &str = "network-namespaces";
+/// The need of tests that run programs as another user, in namespaces of their own.
+pub const OTHER_USERS: &str = "other-users";
 
 /// A test that did not run.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
