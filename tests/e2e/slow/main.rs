@@ -35,3 +35,4 @@ mod redis_jobs;
 mod snapshots;
 mod stalled_disk;
 mod training;
+mod undo_beside_workers;

@@ -1,4 +1,4 @@
-//! A `FLUSHALL` is undone beside real workers of Dramatiq and RQ, and every job runs once.
+//! A `FLUSHALL` is undone beside real workers of Dramatiq and Huey, and every job runs once.
 //!
 //! The leader is killed while the jobs' data is written. While the workers run the restored jobs, `raftctl` is killed, and the
 //! leadership is transferred. No leader is killed then, since that makes the libraries repeat or delay jobs even without an undo.
@@ -16,7 +16,7 @@ use raftd_tests::patience::{PATIENCE, until, within};
 use raftd_tests::{Cluster, Redis};
 use rustix::process::Signal;
 
-const LIBRARIES: [&str; 2] = ["dramatiq", "rq"];
+const LIBRARIES: [&str; 2] = ["dramatiq", "huey"];
 /// So many jobs are enqueued after the mistake, and as many during the undo.
 const NEW_JOBS: usize = 20;
 /// Keys that fill a transaction each, so that both phases take many. The strings sort between Dramatiq's queue and its bodies, and the lists
@@ -102,7 +102,7 @@ fn every_job_runs_once() {
     let all_jobs = jobs + 2 * NEW_JOBS;
     let mut cluster = Cluster::start_with(3, &["--election-timeout", "2s..4s"]);
     flush_by_mistake(&cluster, jobs);
-    let _workers = [LIBRARIES; 2].map(|libraries| libraries.map(|library| python(&cluster, library)));
+    let _workers = LIBRARIES.map(|library| python(&cluster, library));
     succeeds(enqueue(&cluster, jobs..jobs + NEW_JOBS));
     wait_for_runs(&cluster, NEW_JOBS);
 
@@ -132,7 +132,7 @@ fn every_job_runs_once() {
 
     // Even a finished undo can be repeated.
     succeeds(Process::start(&mut command).unwrap());
-    let unfinished = "EXISTS dramatiq:default dramatiq:default.msgs rq:queue:default rq:wip:default";
+    let unfinished = "EXISTS dramatiq:default dramatiq:default.msgs huey.redis.jobs";
     until(|| ask(&cluster, unfinished), |count| count == "0");
     for library in LIBRARIES {
         let mut numbers = runs(&cluster, library);

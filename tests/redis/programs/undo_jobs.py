@@ -1,6 +1,6 @@
-"""Dramatiq and RQ for the test of an undo. Each job appends its number to the file that is named after its library.
+"""Dramatiq and Huey for the test of an undo. Each job appends its number to a file named after its library.
 
-Usage: undo_jobs dramatiq | rq | enqueue FIRST END
+Usage: undo_jobs dramatiq | huey | enqueue FIRST END
 """
 
 import os
@@ -10,38 +10,40 @@ from concurrent.futures import ThreadPoolExecutor
 
 import dramatiq
 from dramatiq.brokers.redis import RedisBroker
+from huey import RedisHuey
 from redis import Redis
 from redis.backoff import ConstantBackoff
 from redis.retry import Retry
-from rq import Queue, SimpleWorker
 
 import ledger
+
+# Concurrent writes share their commits.
+THREADS = 32
 
 connection = Redis.from_url(os.environ["REDIS_URL"], retry=Retry(ConstantBackoff(0.05), 1200), socket_timeout=600)
 broker = RedisBroker(client=connection)
 actor = dramatiq.actor(ledger.note, broker=broker)
-queue = Queue(connection=connection)
+huey = RedisHuey("jobs", results=False, connection_pool=connection.connection_pool, read_timeout=30)
+task = huey.task()(ledger.note)
 
 
 def work_for_dramatiq() -> None:
-    dramatiq.Worker(broker, worker_threads=4, worker_timeout=50).start()
+    dramatiq.Worker(broker, worker_threads=THREADS, worker_timeout=200).start()
     signal.pause()
 
 
-def work_for_rq() -> None:
-    SimpleWorker([queue], connection=connection).work(logging_level="WARNING")
+def work_for_huey() -> None:
+    huey.create_consumer(workers=THREADS, periodic=False).run()
 
 
 def enqueue() -> None:
-    numbers = range(int(sys.argv[2]), int(sys.argv[3]))
-    # Concurrent writes share their commits.
-    with ThreadPoolExecutor(16) as threads:
-        list(threads.map(lambda number: actor.send("dramatiq", number), numbers))
+    def send(number: int) -> None:
+        actor.send("dramatiq", number)
+        task("huey", number)
 
-    jobs = [Queue.prepare_data(ledger.note, ("rq", number), result_ttl=0) for number in numbers]
-    for first in range(0, len(jobs), 100):
-        queue.enqueue_many(jobs[first : first + 100])
+    with ThreadPoolExecutor(THREADS) as threads:
+        list(threads.map(send, range(int(sys.argv[2]), int(sys.argv[3]))))
 
 
 if __name__ == "__main__":
-    {"dramatiq": work_for_dramatiq, "rq": work_for_rq, "enqueue": enqueue}[sys.argv[1]]()
+    {"dramatiq": work_for_dramatiq, "huey": work_for_huey, "enqueue": enqueue}[sys.argv[1]]()
