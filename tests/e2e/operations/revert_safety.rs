@@ -107,7 +107,7 @@ fn removed_elements_and_keys_that_the_same_entry_has_created_again_come_back() {
     redis(&cluster, "FLUSHALL; RPUSH cut 1 2 3 2; ZADD z 1 a 2 b; RPUSH again old");
     // The long string spreads the batch over several entries.
     client.eval(
-        "redis.call('del', 'again') redis.call('rpush', 'again', 'new') redis.call('set', 'long', string.rep('x', 3e6)) \
+        "redis.call('del', 'again') redis.call('rpush', 'again', 'new') redis.call('set', 'long', string.rep(string.rep('x', 1e3), 3e3)) \
          redis.call('ltrim', 'cut', 2, -1) redis.call('zrem', 'z', 'a')",
     );
     let source = extract_last(&cluster, &archive);
@@ -127,7 +127,8 @@ fn a_worker_finds_the_data_of_each_job_that_it_pops() {
     let cluster = Cluster::start(1);
     let mut worker = Redis::ready(&cluster.address(1));
     worker.eval(
-        "for i = 1, 5000 do redis.call('rpush', 'q', i) redis.call('hset', 'q.msgs', i, string.rep('x', 300)) end",
+        "local body = string.rep('x', 750) \
+         for i = 1, 2000 do redis.call('rpush', 'q', i) redis.call('hset', 'q.msgs', i, body) end",
     );
     let source = back_up(&cluster, &cluster.ctl());
 
@@ -137,7 +138,7 @@ fn a_worker_finds_the_data_of_each_job_that_it_pops() {
         worker.send(&["HLEN", "q.msgs"]).unwrap();
         revert(&cluster.ctl(), &source, flags, 0);
         worker.receive().unwrap();
-        assert_eq!(worker.receive().unwrap(), "5000", "{flags}");
+        assert_eq!(worker.receive().unwrap(), "2000", "{flags}");
     }
 }
 
@@ -179,10 +180,13 @@ fn locks_are_neither_restored_nor_taken_from_their_holders() {
 fn an_interrupted_merge_repeats_no_job_for_a_user_with_one_prefix() {
     let cluster = Cluster::start_with(1, &["--redis-quota", "2MiB"]);
     let mut client = Redis::ready(&cluster.address(1));
-    client.eval("redis.call('select', 3) redis.call('set', 'one', 1) for i = 1, 5000 do redis.call('rpush', 'app:q', string.rep('x', 300)) end");
+    client.eval(
+        "redis.call('select', 3) redis.call('set', 'one', 1) local job = string.rep('x', 300) \
+         for i = 1, 5000 do redis.call('rpush', 'app:q', job) end",
+    );
     let source = back_up(&cluster, &cluster.ctl());
     client.ask("FLUSHALL");
-    client.eval("redis.call('select', 3) redis.call('set', 'app:ballast', string.rep('x', 1.5e6))");
+    client.eval("redis.call('select', 3) redis.call('set', 'app:ballast', string.rep(string.rep('x', 1e3), 1500))");
 
     let password = path(&cluster, "password");
     std::fs::write(&password, "a-long-secret").unwrap();

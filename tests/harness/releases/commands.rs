@@ -96,6 +96,7 @@ const COMMANDS: &str = r#"
     printf %064d 7 > archive.key; "$SERVER" archive run --archive a --key-file archive.key --keep 7d --interval 1s --base-interval 1d 2> /dev/null & until raftd archive verify --archive a --key-file archive.key > /dev/null 2>&1; do :; done; raftctl set gone x > /dev/null; raftctl del gone > /dev/null; kill $!; wait $!
     export RAFTD_ARCHIVE=a RAFTD_ARCHIVE_KEY_FILE=archive.key; shaped raftd archive list; shaped raftd archive log --since 1h --until 2999-01-01T00:00Z --deletions; shaped raftd archive extract --latest latest.raftd --cluster-id $(ls a)
     raftd archive extract --archive a --key-file archive.key --index 999999 never.raftd
+    raftd archive extract --archive a --key-file archive.key --removed-by 999999 never.raftd
     raftd archive extract --archive a --key-file archive.key --at '1h ago' never.raftd
     raftd archive verify --archive a --key-file archive.key --max-age 1ms > /dev/null
     raftd archive prune --archive a --key-file archive.key --keep 7d --dry-run
@@ -139,7 +140,7 @@ const COMMANDS: &str = r#"
     raftctl import redis rediss://root@$NOBODY/1 --replace --redis-password-file password --redis-cacert ca.pem --redis-cert root.pem --redis-key root-key.pem
     raftctl set u/1 x > /dev/null; raftctl history --prefix u/ --limit 5 --rev 99999 --keys | shape
     R=$(raftctl set u/1 y | sed 's/.*"revision"://; s/}//'); raftctl del u/1 > /dev/null; raftctl revert u/1 --to $R --dry-run | shape; shaped raftctl revert --prefix u/ --to $R --yes --ttl 240h
-    shaped raftctl revert --all --ago 0s
+    shaped raftctl revert --all --ago 0s --with-locks
     raftctl export --prefix u/ 2> /dev/null | tee keys.jsonl; shaped raftctl import file keys.jsonl
     shaped raftctl import file keys.jsonl --keep-existing
     raftctl backup undo.raftd > /dev/null; shaped raftctl revert --prefix u/ --from-backup undo.raftd --overwrite
