@@ -69,8 +69,9 @@ describe('the page', NEEDS_BROWSER, () => {
 
   test('kills the leader by a click, and shows the next with its reason', async (t) => {
     const reader = await openLive(t);
+    await reader.onServer('leader');
+    const [, killed] = await reader.sees('#faults', /Kill n(\d)/);
     await reader.click(/^Kill n/);
-    const [, killed] = await reader.sees('#faults', /Restart n(\d)/);
     const [, next, term] = await seesLive(reader, new RegExp(`^n(\\d) leads term (\\d+) without n${killed}`));
     const sentences = (await reader.readAll()).join('\n');
     assert.match(sentences, new RegExp(`n${killed},? is killed`));
@@ -79,7 +80,7 @@ describe('the page', NEEDS_BROWSER, () => {
     await reader.page.getByLabel('Server', { exact: true }).selectOption(`n${killed}`);
     await reader.click('Write and follow');
     await reader.sees('#remark', /is down”\. It was not applied/);
-    await reader.click(`Restart n${killed}`);
+    await reader.onServer(`n${killed}`, 'Restart');
     await seesLive(reader, HEALTHY);
   });
 
@@ -89,11 +90,14 @@ describe('the page', NEEDS_BROWSER, () => {
       .getByRole('button', { name: /^n\d, match index \d+, next index \d+/ })
       .first()
       .waitFor();
-    await reader.click('Drop a message');
+    await reader.page
+      .getByRole('button', { name: /^Heartbeat from/ })
+      .first()
+      .dispatchEvent('pointerdown');
     await reader.click('Drop a heartbeat');
     await seesLive(reader, HEALTHY);
     await reader.page.keyboard.press('Escape');
-    await reader.click('Force a timeout');
+    await reader.onServer('leader', 'Time out its followers');
     await seesLive(reader, HEALTHY);
     const sentences = (await reader.readAll()).join('\n');
     assert.match(sentences, /drops a heartbeat from n\d to n\d/);
@@ -211,7 +215,7 @@ describe('the page', NEEDS_BROWSER, () => {
     test(`tells the story “${title}” to its end, on the screen of a laptop`, async (t) => {
       const reader = await openLive(t, cluster.url, { viewport: LAPTOP });
       const holds = [];
-      await reader.click(title);
+      await reader.choose(title);
       for (;;) {
         const panel = reader.page.locator('#story:is([data-state=asking], [data-state=done], [data-state=failed])');
         const state = await panel.getAttribute('data-state');
@@ -235,9 +239,10 @@ describe('the page', NEEDS_BROWSER, () => {
 
   test('ends the faults of a story that is closed', async (t) => {
     const reader = await openLive(t);
-    await reader.click('An election');
+    await reader.choose('An election');
     await reader.click('Kill the leader');
     await reader.sees('#story', /Restart n/);
+    assert.doesNotMatch((await reader.readAll()).join('\n'), /faster failover/, 'the crash is silent');
     await reader.click('Close');
     await reader.sees('#sentence', HEALTHY);
   });

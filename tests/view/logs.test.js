@@ -26,7 +26,7 @@ test('a conflict is told while it exists, with the entry struck out, and then it
     commit(100, 3, 2),
   );
   const [conflict, , repair] = history.moments;
-  assert.match(plain(conflict), /^The logs conflict: n3 has 2 of term 1, but the leader has 2 of term 2/);
+  assert.match(plain(conflict), /^The logs conflict: n3 has 2 of term 1, but the leader has sent 2 of term 2/);
   assert.equal(cells(history.worldAt(conflict.t), 3, conflict).at(-1), '2, term 1, k=stray, struck out');
   assert.equal(cells(history.worldAt(conflict.t), 2, conflict).at(-1), '2, term 2, k=new, committed');
   assert.match(plain(repair), /^n3 appends the leader’s entry 2 instead/);

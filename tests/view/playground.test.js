@@ -1,7 +1,4 @@
 // The playground in Chromium, opened from the disk and without a network.
-//
-// PLAYGROUND names a fresh build to test instead of the committed file. With SCREENSHOTS=DIR, the stories save a
-// picture of each step.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -12,17 +9,16 @@ import { after, before, describe, test } from 'node:test';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
 import { Engine } from '../../crates/raft-view/page/playground/engine.js';
-import { parseLink, Script } from '../../crates/raft-view/page/playground/link.js';
+import { parseLink } from '../../crates/raft-view/page/playground/link.js';
+import { Script } from '../../crates/raft-view/page/playground/script.js';
 import { launch, NEEDS_BROWSER, Reader } from './support/browser.js';
+import { COMMITTED, FILE, module, mutants, openPlayground, SCREENS } from './support/playground.js';
 import { HOLDS, STORIES } from './support/stories.js';
 
 const DOCS = fileURLToPath(new URL('../../docs', import.meta.url));
-const COMMITTED = path.join(DOCS, 'playground.html');
-const FILE = process.env.PLAYGROUND ?? COMMITTED;
 
 const HEALTHY = /^n(\d) leads term (\d+)\. Its heartbeats/;
 const HOSTILE = '</script><img src=x>,:&%ä';
-const SCREENS = { phone: { width: 360, height: 740 }, desktop: { width: 1366, height: 768 } };
 
 /** The sentence at which the mutant's replay stops, and one that the real code causes instead. */
 const RULES = {
@@ -44,7 +40,6 @@ const TOPICS = {
 };
 
 test('a mutant’s events are those of the real code, up to the use of the missing rule', async () => {
-  const { module, mutants } = JSON.parse(readFileSync(FILE, 'utf8').match(/application\/json">([^<]*)/)[1]);
   const engine = await Engine.load(module);
   const firstDifferences = Object.entries(mutants).map(([name, { link, events }]) => {
     const { setup, actions } = parseLink(link);
@@ -62,11 +57,14 @@ test('a mutant’s events are those of the real code, up to the use of the missi
 
 test('every link that the page writes can be opened', () => {
   for (const action of ['kill:1', 'wait:60000']) {
-    const script = new Script('seed=1');
+    const script = new Script('seed=1', 0);
     for (let count = 0; script.link !== undefined; count++) {
       assert.ok(count < 2_000, 'the link grows without a limit');
-      assert.equal(parseLink(`${script.link}&stopped=1&t=3600000000.1234567`).setup, 'seed=1');
-      script.push(action);
+      assert.equal(
+        parseLink(`${script.link}&stopped=1&story=a-term-without-a-leader&step=10&t=3600000000.1234567`).setup,
+        'seed=1',
+      );
+      script.push(action, count);
     }
   }
 });
@@ -80,18 +78,14 @@ describe('the playground', NEEDS_BROWSER, () => {
 
   after(() => browser?.close());
 
-  async function open(t, fragment = '', { file = FILE, ...options } = {}) {
-    const reader = await Reader.open(t, browser, pathToFileURL(file).href + fragment, { offline: true, ...options });
-    await reader.sees('#stories', /A write/);
-    return reader;
-  }
+  const open = (t, fragment = '#seed=1', options = {}) => openPlayground(t, browser, fragment, options);
 
   /** Reaches a button with Tab alone, and presses Enter. */
   async function press(reader, title) {
     const { page } = reader;
     const hasFocus = () => page.evaluate((title) => document.activeElement.textContent === title, title);
     for (let tabs = 0; !(await hasFocus()); tabs++) {
-      assert.ok(tabs < 20, `Tab does not reach “${title}”`);
+      assert.ok(tabs < 80, `Tab does not reach “${title}”`);
       await page.keyboard.press('Tab');
     }
     await page.keyboard.press('Enter');
@@ -112,17 +106,17 @@ describe('the playground', NEEDS_BROWSER, () => {
     });
     await once(host.listen(0, '127.0.0.1'), 'listening');
     t.after(() => host.close());
-    const reader = await Reader.open(t, browser, `http://127.0.0.1:${host.address().port}/raft/`);
+    const reader = await Reader.open(t, browser, `http://127.0.0.1:${host.address().port}/raft/#seed=1`);
     await reader.sees('#stories', /A write/);
     assert.match(await reader.text('#sentence'), HEALTHY);
-    await reader.sees('#clock', /^live, [1-9]/);
+    await reader.sees('#clock', /^live/);
     assert.deepEqual(requests, ['/raft/']);
   });
 
-  for (const [screen, viewport] of Object.entries(SCREENS)) {
+  for (const [screen, options] of Object.entries(SCREENS)) {
     for (const title of Object.keys({ ...STORIES, ...RULES })) {
       test(`plays “${title}” on a ${screen}`, async (t) => {
-        const reader = await open(t, '', { viewport, hasTouch: screen === 'phone' });
+        const reader = await open(t, '#seed=1', options);
         const { page } = reader;
         const choose = (name) => (screen === 'phone' ? page.getByRole('button', { name }).tap() : press(reader, name));
         const [damage, prevention] = RULES[title] ?? [];
@@ -131,6 +125,7 @@ describe('the playground', NEEDS_BROWSER, () => {
           'Play with the rule': async () => assert.match(await reader.text('#sentence'), damage),
         };
 
+        await choose('Contents');
         await choose(title);
         for (let step = 1; ; step++) {
           await reader.text('#story');
@@ -140,16 +135,19 @@ describe('the playground', NEEDS_BROWSER, () => {
             await reader.hurryToHold();
             await holds[button](reader);
           }
-          const { SCREENSHOTS } = process.env;
-          if (SCREENSHOTS)
-            await page.screenshot({ path: `${SCREENSHOTS}/${screen} ${title} ${step}.png`, fullPage: true });
-          assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), viewport.width);
+          await reader.photograph(`${screen} ${title} ${step}`);
+          assert.deepEqual(await reader.outOfSight(), []);
+          assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), options.viewport.width);
           if (!button) break;
           await choose(button);
         }
         assert.match(await reader.text('#story'), STORIES[title] ?? /^With the rule/);
-        if (!damage) return;
+        if (screen === 'phone') return;
         const sentences = (await reader.readAll()).join('\n');
+        assert.doesNotMatch(sentences, /faster failover/, 'a crash is silent');
+        if (title === 'An election')
+          assert.match(sentences, /is killed.*timer of n\d runs out.*pre-vote is an addition/s);
+        if (!damage) return;
         assert.match(sentences, prevention);
         assert.doesNotMatch(sentences, damage);
       });
@@ -167,11 +165,16 @@ describe('the playground', NEEDS_BROWSER, () => {
   test('puts all that the reader does into the address, which gives the same events', async (t) => {
     const author = await open(t);
     await author.page.evaluate(() => Object.assign(Math, { random: () => 0.5 }));
+    await author.click('Cluster…');
     await author.click('New cluster of 5');
     await author.write(HOSTILE, '"><b>', 'n2');
-    const buttons = [/^Kill/, /^Restart/, /^Pause n/, /^Resume/, /^Cut off/, /^Heal/, /^Force/, /^Add a/];
-    for (const name of [...buttons, /^Drop a m/, /^Drop a h/, /^Delay/, /^Heal/, /^Read$/]) await author.click(name);
+    for (const name of [/^Kill n/, /^Restart/, /^Pause n/, /^Resume/, /^Cut off/, /^Reconnect/]) {
+      await author.click(/^Live$/);
+      await author.onServer('n3', name);
+    }
+    for (const name of [/^Live$/, 'Cluster…', 'Add a server', /^Live$/, /^Read$/, /^Live$/]) await author.click(name);
     assert.match(await author.text('#remark'), /^n2 has read <\/script><img src=x>.*it is "><b>/);
+    for (const name of ['Cluster…', 'Stop the cluster']) await author.click(name);
     await author.click('Deliver one message');
     await author.page.waitForURL(/step&stopped=1$/);
 
@@ -185,6 +188,107 @@ describe('the playground', NEEDS_BROWSER, () => {
     const moment = await author.text('#clock');
     const link = await author.page.getByRole('link', { name: 'Link to this moment' }).getAttribute('href');
     assert.equal(await (await open(t, link)).text('#clock'), moment);
+  });
+
+  test('kills the leader while it alone has the entry, and the Back button restores the other future', async (t) => {
+    const reader = await open(t);
+    const { page } = reader;
+    const cells = (label) => page.locator(`#logs [aria-label*="${label}"]`).count();
+    await reader.write('x', '1', 'n2');
+    assert.match(await reader.text('#remark'), /^Later in this replay: n2 has set x/);
+    await reader.stepTo(/^n2 appends entry/);
+    for (const to of ['n1', 'n3']) {
+      await page
+        .getByRole('button', { name: `AppendEntries from n2 to ${to}` })
+        .locator('.reach')
+        .click({ force: true });
+      await reader.click('Drop this message');
+      await reader.sees('#sentence', new RegExp(`drops the AppendEntries from n2 to ${to}`));
+    }
+    await reader.onServer('n2', 'Kill n2');
+    await reader.sees('#sentence', /n2, is killed/);
+    assert.deepEqual([await cells('x=1'), await cells('x=1, committed')], [1, 0]);
+
+    await reader.click(/^Live$/);
+    await reader.sees('#sentence', /leads term 2 without n2/);
+    assert.match(await reader.text('#explanation'), /finds nothing on n1 and n3/);
+
+    await page.waitForURL(/crash:2/);
+    await Promise.all([page.waitForEvent('load'), page.evaluate(() => history.back())]);
+    await reader.click(/^Live$/);
+    await reader.sees('#explanation', /finds 1 on n1, n2 and n3/);
+  });
+
+  for (const [screen, options] of Object.entries(SCREENS)) {
+    test(`keeps seven servers and the sentence in sight during every action on a ${screen}`, async (t) => {
+      const reader = await open(t, '#servers=7', options);
+      const regroup = ['n4 in A', 'n6 in B', 'n7 in B'];
+      for (const [i, [server, names, sentence]] of [
+        ['', ['Write and follow'], /^A client asks/],
+        ['leader', ['Kill n'], /is killed/],
+        ['down', ['Restart n'], /is back/],
+        ['n1', ['More…', 'Take a snapshot'], /is asked for a snapshot/],
+        ['leader', ['More…', 'Kill only its process'], /is killed/],
+        ['', ['Network…', 'Split into groups…', ...regroup, /^Split$/], /groups of 3, 2 and 2\. None of them/],
+        ['', ['Heal links'], /^All links work/],
+        ['', ['Network…', 'Delay…', '200 ms'], /200 ms longer/],
+      ].entries()) {
+        if (server) await reader.onServer(server);
+        for (const [j, name] of names.entries()) {
+          assert.deepEqual(await reader.outOfSight(), [], String(name));
+          await reader.photograph(`${screen} action ${i} ${j}`);
+          await reader.click(name);
+        }
+        await reader.sees('#sentence', sentence);
+        assert.deepEqual(await reader.outOfSight(), [], String(sentence));
+        await reader.photograph(`${screen} action ${i} done`);
+        await reader.click(/^Live$/);
+      }
+      await reader.sees('#sentence', /of a majority take 400 ms.* far exceed/);
+    });
+  }
+
+  test('says so when an action in the past undoes a later one', async (t) => {
+    const reader = await open(t, '#do=wait:400,crash:1,wait:400&t=300000');
+    await reader.write('x', '1', 'n1');
+    assert.match(await reader.text('#trouble'), /undid your later actions/);
+  });
+
+  test('keeps a story with its step in the address, after whatever came before it', async (t) => {
+    const author = await open(t, '#seed=4&servers=5');
+    await author.onServer('leader', 'Kill n');
+    await author.choose('A minority refuses');
+    for (const name of ['Split the network', 'Write B']) await author.click(name);
+    await author.stepTo(/fails the write/);
+    const moment = await author.page.locator('#link').getAttribute('href');
+    await author.page.waitForURL(({ hash }) => hash === moment);
+    assert.match(moment, /story=a-minority-refuses&step=3&t=/);
+
+    const student = await open(t, moment);
+    for (const part of ['#story', '#sentence', '#clock', '#logs'])
+      assert.equal(await student.text(part), await author.text(part));
+  });
+
+  test('has the same link after an hour of idling', async (t) => {
+    const { page } = await Reader.open(t, browser, 'about:blank');
+    await page.addInitScript(() => {
+      window.setInterval = (tick, every) => {
+        window.idle = (ms) => Array.from({ length: ms / every }, tick);
+      };
+    });
+    await page.goto(`${pathToFileURL(FILE)}#seed=1&servers=5&do=wait:400,crash:2`);
+    await page.getByRole('button', { name: 'Live', exact: true }).click();
+    const addressAfter = (ms) => page.evaluate((ms) => idle(ms) && location.hash, ms);
+    const early = await addressAfter(10_000);
+    assert.match(early, /crash:2,wait:\d+$/);
+    assert.equal(await addressAfter(3_600_000), early);
+  });
+
+  test('opens a link of 0.1.4 from its beginning, however long it has idled', async (t) => {
+    const actions = 'wait:400,kill:2,wait:500,restart:2,drop:heartbeat:1-2,wait:400000,set:1:x:1,step,wait:50';
+    const reader = await open(t, `#seed=1&servers=5&do=${actions}`);
+    assert.equal(await reader.text('#trouble'), '');
+    assert.match((await reader.readAll()).join('\n'), /n2,? is killed.*n2 is back.*set x to 1/s);
   });
 
   test('holds an election and commits a write, one message at a time', async (t) => {
@@ -224,7 +328,9 @@ describe('the playground', NEEDS_BROWSER, () => {
       [`#do=wait:${'9'.repeat(400)}`, /waits too long/],
       [`#do=${'step,'.repeat(100_000)}`, /it is too long/],
       ['#t=soon', /number of microseconds/],
-      ['#story=__proto__', /the stories are a-write, /],
+      ['#story=__proto__', /the stories are lesson-1, .* a-write, /],
+      ['#story=a-write&step=0', /step of a story/],
+      ['#do=lose:Heartbeat:1to2:5', /not on its way/],
     ]) {
       const reader = await open(t, fragment);
       assert.match(await reader.text('#trouble'), message);
@@ -247,7 +353,7 @@ describe('the playground', NEEDS_BROWSER, () => {
         };
       });
       await page.goto(`${pathToFileURL(FILE)}#do=pause:3,wait:${minutes * 60_000}&stopped=1`);
-      await page.getByRole('button', { name: 'Resume n3' }).waitFor({ timeout: 600_000 });
+      await page.getByRole('button', { name: 'Run the cluster' }).waitFor({ timeout: 600_000 });
       const session = await page.context().newCDPSession(page);
       await session.send('HeapProfiler.collectGarbage');
       const { usedSize } = await session.send('Runtime.getHeapUsage');

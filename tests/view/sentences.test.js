@@ -38,7 +38,7 @@ test('a partition is one sentence, and futile pre-votes are told once', () => {
   const sentences = told(...ISOLATE_N3, ...retries);
   assert.equal(sentences.length, 2);
   assert.match(sentences[0], /cuts n3 off from the majority/);
-  assert.match(sentences[1], /^n3 has 1 of 3 pre-votes and needs 2/);
+  assert.match(sentences[1], /^n3 has timed out without the pre-votes of a majority, 2 of 3/);
 });
 
 test('a minority says why it fails a write', () => {
@@ -46,14 +46,14 @@ test('a minority says why it fails a write', () => {
   const response = { t: 900_000, node: 3, type: 'response', id: 7, count: 1, error: 'no leader' };
   assert.match(
     told(...ISOLATE_N3, request, response).at(-1),
-    /reaches no other server, and a write is safe only with a majority, 2 of 3/,
+    /reaches no other voter, and a write is safe only with a majority, 2 of 3/,
   );
 });
 
 test('a leader and a follower deny a pre-vote for their own reasons', () => {
   const denial = { kind: 'PreVoteReply', term: 1, cause: 'hears_leader', reason: '' };
   assert.match(told(send(1, 1, 3, denial))[0], /^n1 denies n3 its pre-vote: it is the leader itself/);
-  assert.match(told(send(1, 2, 3, denial))[0], /^n2 denies n3 its pre-vote: it still hears from the leader/);
+  assert.match(told(send(1, 2, 3, denial))[0], /^n2 denies n3 its pre-vote: it has recently heard from a leader/);
 });
 
 test('the no-ops of an idle leader are told once, and not as the start of a term', () => {

@@ -1,15 +1,16 @@
 // What pointer and keyboard do on every page, live or recorded.
 
 /** @import {View} from '#view' */
-import { attributeAt, element, show } from '#draw/dom';
-
-import { html } from '#text/markup';
+import { attributeAt, element } from '#draw/dom';
 
 /** How far Shift and an arrow key move, in units of the film. */
 const NUDGE = 0.25;
 
 /** @param {View} view */
 export function listen(view) {
+  for (const type of ['click', 'keydown', 'pointerdown']) {
+    document.addEventListener(type, (event) => view.isFrozen && ignore(event), { capture: true });
+  }
   listenToTransport(view);
   listenToPointer(view);
   document.addEventListener('keydown', (event) => {
@@ -26,10 +27,15 @@ export function listen(view) {
     });
 }
 
+/** The browser's own keys keep working. @param {Event} event */
+function ignore(event) {
+  event.stopImmediatePropagation();
+  if (event.type === 'click') event.preventDefault();
+}
+
 /** @param {View} view @param {string} pick */
 function toggle(view, pick) {
-  view.picked = view.picked === pick ? '' : pick;
-  show('remark', html``);
+  view.pick(view.picked === pick ? '' : pick);
 }
 
 /** @param {View} view */
@@ -51,10 +57,18 @@ function listenToTransport({ player, recording }) {
 
 /** @param {View} view */
 function listenToPointer(view) {
-  // A moving message would be elsewhere by the end of a click.
-  element('traffic').addEventListener('pointerdown', (event) => toggle(view, attributeAt(event, 'data-pick') ?? ''));
+  // A moving message would be elsewhere by the end of a click, which would then hit the link below it.
+  let isOnMessage = false;
+  document.addEventListener('pointerdown', (event) => {
+    const pick = attributeAt(event, 'data-pick') ?? '';
+    isOnMessage = pick.startsWith('message:');
+    if (isOnMessage) toggle(view, pick);
+  });
   for (const id of ['servers', 'logs']) {
-    element(id).addEventListener('click', (event) => toggle(view, attributeAt(event, 'data-pick') ?? ''));
+    element(id).addEventListener(
+      'click',
+      (event) => isOnMessage || toggle(view, attributeAt(event, 'data-pick') ?? ''),
+    );
   }
   document.addEventListener('pointermove', ({ timeStamp }) => {
     view.lastInput = timeStamp;
@@ -90,10 +104,10 @@ function actionOf(event, view) {
   if (ctrlKey || metaKey || altKey || !(target instanceof Element) || target.matches('form input, select'))
     return undefined;
   const pick = attributeAt(event, 'data-pick');
-  if (key === ' ' || key === 'Enter') {
-    if (pick) return () => toggle(view, pick);
-    return key === ' ' && !target.matches('button, a, #labels') ? () => player.toggle() : undefined;
-  }
+  if (pick && (key === ' ' || key === 'Enter')) return () => toggle(view, pick);
+  // Escape closes an open menu, and the text of a lesson fits only its own picture.
+  if (view.caption || document.querySelector(':popover-open')) return undefined;
+  if (key === ' ') return target.matches('button, a, #labels') ? undefined : () => player.toggle();
   if (key === 'ArrowLeft' || key === 'ArrowRight') {
     const [direction, { film }] = [
       key === 'ArrowLeft' ? /** @type {const} */ (-1) : /** @type {const} */ (1),
@@ -108,7 +122,7 @@ function actionOf(event, view) {
     return () => toggle(view, `server:${key}`);
   if (key !== 'Escape') return undefined;
   return () => {
-    view.followed = undefined;
+    if (!view.picked) view.followed = undefined;
     toggle(view, '');
   };
 }

@@ -19,6 +19,7 @@ else goLive(view);
 listen(view);
 
 function openRecording() {
+  view.drawExtras = () => element('link').setAttribute('href', `#t=${view.player.t}`);
   showContents(recording, view.player);
   addEventListener('hashchange', followLink);
   followLink();

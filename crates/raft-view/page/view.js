@@ -5,6 +5,8 @@
 /** @import {Player} from '#model/player' */
 /** @import {Recording} from '#model/recording' */
 /** @import {World} from '#model/world' */
+/** @import {Markup} from '#text/markup' */
+/** @import {Sentence} from '#text/narrator' */
 import { element, show } from '#draw/dom';
 import { layOut } from '#draw/layout';
 import { drawLogs } from '#draw/logs';
@@ -15,8 +17,9 @@ import { callAt } from '#model/following';
 import { motionAt, queued, Stroboscope } from '#model/motion';
 import { explain, explainKey } from '#text/explanations';
 import { html } from '#text/markup';
+import { cited } from '#text/sources';
 import { summary } from '#text/summary';
-import { cited, clock } from '#text/words';
+import { clock } from '#text/words';
 
 /** One sample of the live traffic takes so many milliseconds. */
 const SAMPLE_MS = 3200;
@@ -32,6 +35,14 @@ export class View {
   followed;
   /** The messages on their way at the end, while the cluster is stopped. @type {Message[] | undefined} */
   undelivered;
+  /** The text of a lesson, which takes the place of the sentences. @type {Sentence | undefined} */
+  caption;
+  /** What came of the reader's last action, and when. @type {{text: Markup, t?: number} | undefined} */
+  remark;
+  /** While the recording is built again, nothing is drawn, and the reader cannot act. */
+  isFrozen = false;
+  /** Called when the reader has picked something. */
+  onPick = () => {};
   /** Draws the parts that only a live page has. */
   drawExtras = () => {};
   /** When the reader last did something, by `performance.now`. */
@@ -55,9 +66,19 @@ export class View {
       this.#widths = { figure, logs, film };
       this.refresh();
     });
-    observer.observe(element('film'));
+    for (const id of ['figure', 'logs', 'film']) observer.observe(element(id));
     for (const query of [this.#reducedMotion, this.#shortWindow])
       query.addEventListener('change', () => this.refresh());
+  }
+
+  /** @param {string} pick or nothing, to clear it */
+  pick(pick) {
+    this.picked = pick;
+    this.remark = undefined;
+    // On a phone, what can be done with it is in the part that scrolls, below a story's text.
+    const top = pick && !this.caption ? element('story').offsetHeight : 0;
+    if (!/^(entry|progress|earlier)/.test(pick)) element('desk').scrollTo(0, top);
+    if (pick) this.onPick();
   }
 
   /** Draws everything with the next frame. */
@@ -75,7 +96,7 @@ export class View {
   #frame(now) {
     const { player } = this;
     this.#isScheduled = false;
-    if (this.#widths.film === 0) return;
+    if (this.#widths.figure === 0 || this.isFrozen) return;
     player.jumps = this.#reducedMotion.matches;
     const wasPlaying = player.mode === 'playing';
     if (this.#isStale || wasPlaying || now - this.#lastFrame >= LIVE_FRAME_MS) {
@@ -91,12 +112,7 @@ export class View {
 
   /** Whether the live samples stand still. @param {number} now */
   #isStill(now) {
-    return this.player.jumps || this.isUnattended(now);
-  }
-
-  /** @param {number} now */
-  isUnattended(now) {
-    return now - this.lastInput > REST_AFTER_MS;
+    return this.player.jumps || now - this.lastInput > REST_AFTER_MS;
   }
 
   /** @param {World} world */
@@ -127,9 +143,11 @@ export class View {
 
   /** @param {World} world */
   #drawState(world) {
+    this.drawExtras();
     const { player, picked, followed } = this;
     const layout = this.#layout(world);
     element('ring').setAttribute('height', String(layout.height));
+    element('ring').setAttribute('viewBox', `0 0 ${layout.width} ${layout.height}`);
     show('servers', drawServers(world, layout, { picked, followed, isLive: player.mode === 'live' }));
 
     const isNarrow = this.#widths.logs < 480;
@@ -141,37 +159,48 @@ export class View {
 
     this.#drawSentence(world);
     this.#drawExplanation(world);
+    this.#drawRemark();
     this.#drawTransport();
-    this.timeline.draw(this.recording.history, player.t, this.#widths.film);
-    this.drawExtras();
+    if (this.#widths.film > 0) this.timeline.draw(this.recording.history, player.t, this.#widths.film);
   }
 
   /** @param {World} world */
   #drawSentence(world) {
     const { player, recording } = this;
     const moment = player.mode === 'live' ? undefined : player.moment;
-    const { text, section, logged } = moment ?? summary(recording, player.t);
-    const candidacy = player.mode === 'live' ? world.leader()?.candidacy : undefined;
+    const { text, section, logged } = this.caption ?? moment ?? summary(recording, player.t);
+    const candidacy = player.mode === 'live' && !this.caption ? world.leader()?.candidacy : undefined;
     const replay = html`<button type="button" class="link" data-election>Replay</button>`;
     const election =
-      candidacy && html`elected at ${clock(recording, candidacy.t, 0)}, after “${candidacy.reason}” ${replay}`;
+      candidacy && html`elected at ${clock(recording, candidacy.t, 1)}, after “${candidacy.reason}” ${replay}`;
     // Otherwise a leader could seem to commit what no follower has.
     const sampled = world.shown().some(({ gap }) => gap === 'load') && 'the logs are samples from different moments';
-    const sources = [section && cited(section), logged, election, sampled].filter(Boolean);
+    const details = [logged, election].filter(Boolean).map((detail) => html`<span class="detail">${detail}</span>`);
+    const sources = [section && cited(section), sampled].filter(Boolean).map((source) => html`<span>${source}</span>`);
     // A screen reader could not keep up with a replay.
-    element('now').ariaLive = player.mode === 'paused' ? 'polite' : 'off';
+    element('now').ariaLive = player.mode === 'paused' || this.caption ? 'polite' : 'off';
     show('sentence', text);
-    show('source', html`${sources.map((source, i) => [i > 0 && ' · ', source])}`);
+    show('source', html`${sources} ${details}`);
   }
 
   /** @param {World} world */
   #drawExplanation(world) {
     const explained = explain(this.picked, { history: this.recording.history, world, t: this.player.t });
-    const sentence = explained ?? (this.followed === undefined ? undefined : explainKey(this.followed, world));
-    const source = [sentence?.section && cited(sentence.section), sentence?.logged].filter(Boolean).join(' · ');
+    element('explanation').classList.toggle('asked', explained !== undefined);
+    const sentence = explained ?? (this.followed && !this.caption ? explainKey(this.followed, world) : undefined);
+    const source = sentence?.section && html`${cited(sentence.section)}${sentence.logged && ` · ${sentence.logged}`}`;
     show(
       'explanation',
       html`${sentence && html`<p>${sentence.text}</p>`}${source && html`<p class="soft">${source}</p>`}`,
+    );
+  }
+
+  #drawRemark() {
+    const { text, t = -Infinity } = this.remark ?? {};
+    const isAhead = this.player.t < t;
+    show(
+      'remark',
+      html`${text && html`<p>${isAhead && html`<span class="soft">Later in this replay:</span> `}${text}</p>`}`,
     );
   }
 
@@ -182,7 +211,6 @@ export class View {
     show('clock', html`${mode === 'live' ? `live, ${clock(this.recording, t, 0)}` : clock(this.recording, t, 6)}`);
     element('sampled').hidden = mode !== 'live';
     element('live').ariaPressed = String(mode === 'live');
-    element('link', HTMLAnchorElement).href = `#t=${t}`;
     const position = element('position', HTMLInputElement);
     position.valueAsNumber = film.at(t) / (film.length || 1);
     position.ariaValueText = clock(this.recording, t, 6);

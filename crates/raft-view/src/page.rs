@@ -27,6 +27,7 @@ const MODULES: &[(&str, &str)] = modules![
     "draw/timeline",
     "draw/traffic",
     "input",
+    "live/choices",
     "live/cluster",
     "live/control",
     "live/faults",
@@ -58,6 +59,7 @@ const MODULES: &[(&str, &str)] = modules![
     "stories/guide",
     "stories/membership",
     "stories/partitions",
+    "stories/shelf",
     "stories/stage",
     "stories/write",
     "text/commands",
@@ -68,6 +70,7 @@ const MODULES: &[(&str, &str)] = modules![
     "text/narrator",
     "text/replication",
     "text/requests",
+    "text/sources",
     "text/summary",
     "text/words",
     "view",
@@ -75,11 +78,18 @@ const MODULES: &[(&str, &str)] = modules![
 
 /// The modules that only the playground has.
 const PLAYGROUND_MODULES: &[(&str, &str)] = modules![
+    "course/elections",
+    "course/lesson",
+    "course/lessons",
+    "course/logs",
+    "playground/challenges",
+    "playground/clock",
     "playground/damage",
     "playground/engine",
     "playground/link",
     "playground/page",
     "playground/rules",
+    "playground/script",
     "playground/simulation",
 ];
 

@@ -81,6 +81,47 @@ export class Reader {
     return this.page.getByRole('button', { name }).click();
   }
 
+  /** Opens an item of the menu of stories. */
+  async choose(title) {
+    await this.page.locator('#stories > [popovertarget]').click();
+    await this.page.locator('#menu').getByRole('button', { name: title, exact: true }).click();
+  }
+
+  /** Clicks a server, such as `n2` or `leader`, and then buttons. */
+  async onServer(which, ...names) {
+    await this.text('#servers');
+    const server = this.page.locator('#servers').getByRole('button', { name: new RegExp(`^(n\\d+, )?${which},`) });
+    await server.first().locator('.name').click();
+    for (const name of names) await this.click(name);
+  }
+
+  /** Steps through the replay until its sentence matches. */
+  async stepTo(pattern, button = '#next') {
+    for (let steps = 0; !pattern.test(await this.text('#sentence')); steps++) {
+      assert.ok(steps < 60, `no sentence matches ${pattern}`);
+      await this.page.locator(button).click();
+    }
+  }
+
+  /** Returns the parts of the page that are off the screen or covered, of the servers and the sentence. */
+  async outOfSight() {
+    await this.text('#sentence');
+    return this.page.locator('#sentence, #servers .disc').evaluateAll((parts) => {
+      const isSeen = (x, y) => document.elementFromPoint(x, y)?.closest('#now, #figure');
+      const missing = parts.filter((part) => {
+        const { left, top, right, bottom } = part.getBoundingClientRect();
+        return bottom - top < 18 || !isSeen(left + 1, top + 1) || !isSeen(right - 1, bottom - 1);
+      });
+      return missing.map((part) => part.id || part.parentElement.ariaLabel);
+    });
+  }
+
+  /** With SCREENSHOTS=DIR, saves a picture. */
+  async photograph(name) {
+    const { SCREENSHOTS } = process.env;
+    if (SCREENSHOTS) await this.page.screenshot({ path: `${SCREENSHOTS}/${name}.png` });
+  }
+
   /** Clicks a button, answers its question with `accept` or `dismiss`, and returns that question. */
   async answer(name, choice) {
     const answered = this.page.waitForEvent('dialog').then(async (dialog) => {

@@ -17,8 +17,8 @@ export const HOLDS = {
   async 'Let it arrive'({ page }) {
     const count = (name) => page.getByRole('button', { name }).count();
     assert.equal(await page.locator('#client').getAttribute('aria-label'), 'client, waiting');
-    assert.equal(await count(/^n\d, (leader|follower|paused), .*, story=A$/), 3);
-    assert.equal(await count(/^n\d, entry \d+, term \d+, story=B(, unsynced)?$/), 1);
+    assert.equal(await count(/^n\d, (leader|follower|paused), .*, (story|x)=A$/), 3);
+    assert.equal(await count(/^n\d, entry \d+, term \d+, (story|x)=B(, unsynced)?$/), 1);
     assert.equal(await page.locator('#servers .paused .pause-sign').count(), 1);
     assert.equal(
       await page.locator('#sentence .tile.committed, #traffic rect.shape:not(.hollow, .client *)').count(),
@@ -28,6 +28,9 @@ export const HOLDS = {
 
   async 'Replace the entry'(reader) {
     assert.match(await reader.text('#sentence'), /^The logs conflict/);
-    assert.match(await reader.page.locator('#logs .struck').first().getAttribute('aria-label'), /story=D, struck out$/);
+    assert.match(
+      await reader.page.locator('#logs .struck').first().getAttribute('aria-label'),
+      /(story|x)=D, struck out$/,
+    );
   },
 };

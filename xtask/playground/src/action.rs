@@ -13,6 +13,8 @@ use serde::Serialize;
 pub(crate) const MAX_SERVERS: u64 = 7;
 /// The page divides a longer wait, so that it can take the events in between.
 const MAX_WAIT_MS: u64 = 60_000;
+/// A step ends after this time if no message arrives. It is longer than any delay.
+const LONGEST_STEP: Duration = Duration::from_secs(3);
 /// The page counts a message as lost after three seconds.
 const MAX_DELAY_MS: u64 = 2_000;
 /// As many as the page's form takes.
@@ -33,8 +35,11 @@ pub(crate) struct Setup {
 #[derive(Clone, Debug)]
 pub(crate) enum Action {
     Wait(Duration),
-    /// Runs until the next message has arrived.
-    Step,
+    /// Runs until the next message has arrived, for this time at most.
+    Step(Duration),
+    /// Ends a server with its machine, in silence.
+    Crash(NodeId),
+    /// Ends only its process, so that its machine refuses connections.
     Kill(NodeId),
     Restart(NodeId),
     Pause(NodeId),
@@ -46,8 +51,18 @@ pub(crate) enum Action {
     Heal(Vec<Direction>),
     Delay(u64, Vec<Direction>),
     Drop(MessageKind, Vec<Direction>),
+    Lose(Flight),
     Add,
     Request(NodeId, Request),
+}
+
+/// One message on its way.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Flight {
+    pub(crate) direction: Direction,
+    /// As in a recording, such as `RequestVote`.
+    pub(crate) kind: String,
+    pub(crate) sent_us: u64,
 }
 
 /// What a client asks of a server, or about it.
@@ -93,8 +108,10 @@ impl FromStr for Action {
     fn from_str(action: &str) -> Result<Self> {
         let parts: Vec<&str> = action.split(':').collect();
         Ok(match parts.as_slice() {
-            ["wait", ms] => Self::Wait(Duration::from_millis(number(ms, "a wait in milliseconds", 0..=MAX_WAIT_MS)?)),
-            ["step"] => Self::Step,
+            ["wait", ms] => Self::Wait(duration(ms)?),
+            ["step"] => Self::Step(LONGEST_STEP),
+            ["step", ms] => Self::Step(duration(ms)?.min(LONGEST_STEP)),
+            ["crash", id] => Self::Crash(server(id)?),
             ["kill", id] => Self::Kill(server(id)?),
             ["restart", id] => Self::Restart(server(id)?),
             ["pause", id] => Self::Pause(server(id)?),
@@ -104,11 +121,12 @@ impl FromStr for Action {
             ["heal", links @ ..] => Self::Heal(directions(links)?),
             ["cut", links @ ..] => Self::Cut(directions(links)?),
             ["delay", ms, links @ ..] => {
-                Self::Delay(number(ms, "a delay in milliseconds", 1..=MAX_DELAY_MS)?, directions(links)?)
+                Self::Delay(number(ms, "a delay in milliseconds", 0..=MAX_DELAY_MS)?, directions(links)?)
             }
             ["drop", "heartbeat", links @ ..] => Self::Drop(MessageKind::Heartbeat, directions(links)?),
             ["drop", "append", links @ ..] => Self::Drop(MessageKind::Append, directions(links)?),
             ["drop", "ack", links @ ..] => Self::Drop(MessageKind::Ack, directions(links)?),
+            ["lose", kind, direction, sent] => Self::Lose(flight(kind, direction, sent)?),
             ["add"] => Self::Add,
             ["remove", id] => Self::Request(server(id)?, Request::Remove),
             ["transfer", id] => Self::Request(server(id)?, Request::Transfer),
@@ -125,6 +143,23 @@ impl FromStr for Action {
 fn number(text: &str, what: &str, range: RangeInclusive<u64>) -> Result<u64> {
     let number = text.parse().ok().filter(|number| range.contains(number));
     number.with_context(|| format!("{what} must be a whole number from {} to {}", range.start(), range.end()))
+}
+
+/// Parses milliseconds with up to three decimals.
+fn duration(text: &str) -> Result<Duration> {
+    let (whole, decimals) = text.split_once('.').unwrap_or((text, ""));
+    let ms = number(whole, "a wait in milliseconds", 0..=MAX_WAIT_MS)?;
+
+    let is_exact = decimals.len() <= 3 && decimals.bytes().all(|byte| byte.is_ascii_digit());
+    ensure!(is_exact, "a wait has up to three decimals, as in 1.25");
+    let us: u64 = format!("{decimals:0<3}").parse()?;
+    Ok(Duration::from_micros(ms * 1_000 + us))
+}
+
+fn flight(kind: &str, direction: &str, sent: &str) -> Result<Flight> {
+    let [direction] = directions(&[direction])?[..] else { bail!("a message has one direction, such as 1to2") };
+    let sent_us = number(sent, "the time of a message in microseconds", 0..=u64::MAX)?;
+    Ok(Flight { direction, kind: kind.to_owned(), sent_us })
 }
 
 fn server(text: &str) -> Result<NodeId> {

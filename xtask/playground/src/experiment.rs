@@ -17,8 +17,6 @@ use crate::servers::{Recorded, Servers, ensure_awake, ensure_exists, ensure_runn
 
 /// Passes before and after an action, as the page needs an instant for each of its sentences.
 const ACTION_TIME: Duration = Duration::from_micros(10);
-/// A step ends after this time if no message arrives. It is longer than any delay.
-const LONGEST_STEP: Duration = Duration::from_secs(3);
 /// How often the leader is asked to add a new server.
 const JOIN_INTERVAL: Duration = Duration::from_millis(100);
 /// Some hundred entries. Snapshots bound the memory that the disks take.
@@ -87,10 +85,11 @@ impl Experiment {
         let Self { servers, network, clients, .. } = self;
         match action {
             Action::Wait(duration) => self.run(duration, |_| false),
-            Action::Step => {
+            Action::Step(limit) => {
                 let arrivals = network.arrivals;
-                self.run(LONGEST_STEP, |network| network.arrivals > arrivals);
+                self.run(limit, |network| network.arrivals > arrivals);
             }
+            Action::Crash(id) => self.crash(id)?,
             Action::Kill(id) => self.kill(id)?,
             Action::Restart(id) => self.restart(id)?,
             Action::Pause(id) => self.pause(id)?,
@@ -100,6 +99,7 @@ impl Experiment {
             Action::Heal(directions) => network.heal(servers, directions)?,
             Action::Delay(ms, directions) => network.delay(servers, ms, directions)?,
             Action::Drop(kind, directions) => network.drop_next(servers, kind, directions)?,
+            Action::Lose(flight) => network.lose(servers, flight)?,
             Action::Add => self.add()?,
             Action::Request(id, request) => clients.send(servers, id, request)?,
         }
@@ -150,11 +150,16 @@ impl Experiment {
 
     // --- processes -----------------------------------------------------------------------------------------------
 
-    fn kill(&mut self, id: NodeId) -> Result<()> {
+    fn crash(&mut self, id: NodeId) -> Result<()> {
         ensure_running(&self.servers, id)?;
         self.servers.program.recording.note_crash(self.servers.now, id);
         self.servers.paused.remove(&id);
         self.servers.crash(id);
+        Ok(())
+    }
+
+    fn kill(&mut self, id: NodeId) -> Result<()> {
+        self.crash(id)?;
         self.network.refuse_connections(&mut self.servers, id);
         Ok(())
     }

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use raft_core::{Body, Instant, NodeId};
 use raft_net::LinkKind;
 use raft_node::PeerMessage;
@@ -14,7 +14,7 @@ use raft_node::testing::rig::Link;
 use raft_view::{Fault, Kind};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-use crate::action::{Direction, MessageKind};
+use crate::action::{Direction, Flight, MessageKind};
 use crate::servers::{Servers, ensure_exists};
 
 /// A message takes this long, and up to [`JITTER_US`] more.
@@ -30,6 +30,8 @@ pub(crate) struct Network {
     pub(crate) delays_ms: BTreeMap<Direction, u64>,
     /// The kind of message of which a link loses the next.
     pub(crate) dropping: BTreeMap<Direction, MessageKind>,
+    /// These messages are lost when they would arrive.
+    doomed: Vec<Flight>,
     /// How many of the messages that the page draws have arrived.
     pub(crate) arrivals: u64,
 }
@@ -50,7 +52,10 @@ impl Network {
 
     pub(crate) fn delay(&mut self, servers: &mut Servers, ms: u64, directions: Vec<Direction>) -> Result<()> {
         for direction in existing(servers, directions)? {
-            self.delays_ms.insert(direction, ms);
+            match ms {
+                0 => self.delays_ms.remove(&direction),
+                _ => self.delays_ms.insert(direction, ms),
+            };
             record(servers, direction, Fault::Delay, Some(ms));
         }
         Ok(())
@@ -59,6 +64,14 @@ impl Network {
     pub(crate) fn drop_next(&mut self, servers: &Servers, kind: MessageKind, directions: Vec<Direction>) -> Result<()> {
         let directions = existing(servers, directions)?;
         self.dropping.extend(directions.into_iter().map(|direction| (direction, kind)));
+        Ok(())
+    }
+
+    /// The page records this loss, since it has the content of the message.
+    pub(crate) fn lose(&mut self, servers: &Servers, flight: Flight) -> Result<()> {
+        ensure!(is_in_flight(servers, &flight), "that message is not on its way");
+        self.doomed.retain(|doomed| is_in_flight(servers, doomed));
+        self.doomed.push(flight);
         Ok(())
     }
 
@@ -131,6 +144,11 @@ impl Network {
 
     /// Delivers the first item of a connection, unless it is to be dropped.
     pub(crate) fn deliver(&mut self, servers: &mut Servers, link: Link) {
+        if let Some(place) = self.doomed.iter().position(|flight| is_next(servers, link, flight)) {
+            self.doomed.remove(place);
+            return servers.lose(link);
+        }
+
         let direction = (link.from, link.to);
         let message = servers.peek(link);
         let dropped = self.dropping.get(&direction).zip(message.as_ref());
@@ -139,13 +157,58 @@ impl Network {
             record(servers, direction, fault, None);
             return servers.lose(link);
         }
-        let is_drawn = matches!(
-            message,
-            Some(PeerMessage::Raft(_) | PeerMessage::Forward { .. } | PeerMessage::ForwardReply { .. })
-        );
+
+        let is_drawn = message.as_ref().and_then(drawn_kind).is_some();
         self.arrivals += u64::from(is_drawn);
         servers.deliver(link);
     }
+}
+
+/// The unit of the page's times.
+pub(crate) fn microseconds(instant: Instant) -> u64 {
+    instant.0 / 1_000
+}
+
+fn is_in_flight(servers: &Servers, flight: &Flight) -> bool {
+    let links = servers.in_flight().filter(|(link, _)| (link.from, link.to) == flight.direction);
+    links.flat_map(|(_, departures)| departures).any(|sent| microseconds(sent) == flight.sent_us)
+}
+
+/// Whether a message is the first item of a connection.
+fn is_next(servers: &Servers, link: Link, flight: &Flight) -> bool {
+    let queue = servers.in_flight().find(|(other, _)| *other == link);
+    let sent_us = queue.and_then(|(_, mut departures)| departures.next()).map(microseconds);
+    let kind = servers.peek(link).as_ref().and_then(drawn_kind);
+    (link.from, link.to) == flight.direction && sent_us == Some(flight.sent_us) && kind == Some(&flight.kind)
+}
+
+/// The kind of a message in a recording, or `None` if it is not recorded.
+fn drawn_kind(message: &PeerMessage) -> Option<&'static str> {
+    if matches!(message, PeerMessage::Forward { .. }) {
+        return Some("Forward");
+    }
+    // The highest ID marks a message of the node that is no reply.
+    if matches!(message, PeerMessage::ForwardReply { id, .. } if *id != u64::MAX) {
+        return Some("ForwardReply");
+    }
+
+    let PeerMessage::Raft(message) = message else { return None };
+    Some(match message.body {
+        Body::PreVote { .. } => "PreVote",
+        Body::PreVoteReply { .. } => "PreVoteReply",
+        Body::RequestVote { .. } => "RequestVote",
+        Body::RequestVoteReply { .. } => "RequestVoteReply",
+        Body::AppendEntries { .. } => "AppendEntries",
+        Body::AppendEntriesReply(_) => "AppendEntriesReply",
+        Body::InstallSnapshot { .. } => "InstallSnapshot",
+        Body::InstallSnapshotReply { .. } => "InstallSnapshotReply",
+        Body::SnapshotRequest { .. } => "SnapshotRequest",
+        Body::Heartbeat { .. } => "Heartbeat",
+        Body::HeartbeatReply { .. } => "HeartbeatReply",
+        Body::TimeoutNow { .. } => "TimeoutNow",
+        Body::ReadIndex { .. } => "ReadIndex",
+        Body::ReadIndexReply { .. } => "ReadIndexReply",
+    })
 }
 
 /// `None` unless the message is of that kind.

@@ -25,7 +25,7 @@ fn arrivals(report: &Report) -> Vec<(u64, u64)> {
 fn random_actions(seed: u64) -> impl Iterator<Item = String> {
     const FORMS: &str = "wait:W wait:W wait:W wait:W step step step kill:A restart:A restart:A pause:A resume:A resume:A \
         timeout:A cut:A-B cut:AtoB heal heal:A-B delay:W:A-B drop:heartbeat:A-B drop:append:A-B drop:ack:A-B add remove:A \
-        transfer:A snapshot:A set:A:x:W set:A:y:W get:A:x";
+        crash:A step:0.W transfer:A snapshot:A set:A:x:W set:A:y:W get:A:x";
     (0..80_u64).map(move |number| {
         let [form, one, other, ms, ..] = xxh3_64_with_seed(&number.to_le_bytes(), seed).to_le_bytes();
         let form = FORMS.split(' ').cycle().nth(form.into()).unwrap();
@@ -131,6 +131,26 @@ fn one_message_of_the_chosen_kind_is_dropped() {
 }
 
 #[test]
+fn only_the_chosen_message_is_lost() {
+    let mut experiment = led_by_n1();
+    let (_, to, sent) = run(&mut experiment, "set:1:x:1").in_flight[0];
+    let report = run(&mut experiment, &format!("lose:AppendEntries:1to{to}:{sent},wait:0.9"));
+    let receivers: Vec<u64> = arrivals(&report).into_iter().map(|(_, node)| node).collect();
+    assert_eq!((to, receivers), (2, vec![3]));
+}
+
+#[test]
+fn a_crash_is_silent_and_the_end_of_a_process_is_not() {
+    let is_noticed = |actions| {
+        let events = run(&mut led_by_n1(), actions).events;
+        events.iter().any(|event| matches!(event.kind, Kind::Role { .. }))
+    };
+    assert!(!is_noticed("crash:1,wait:120"));
+    assert!(is_noticed("crash:1,wait:300"));
+    assert!(is_noticed("kill:1,wait:120"));
+}
+
+#[test]
 fn messages_to_a_paused_server_stop_piling_up() {
     let mut experiment = led_by_n1();
     let mut waiting =
@@ -165,6 +185,9 @@ fn a_mistake_is_named() {
         ("cut:1-9", "no server n9"),
         ("cut:1-1", "between two servers"),
         ("wait:-1", "from 0 to 60000"),
+        ("wait:1.0001", "three decimals"),
+        ("lose:Heartbeat:1-3:5", "one direction"),
+        ("lose:Heartbeat:1to3:5", "not on its way"),
         ("timeout:1", "no election timer"),
         ("get:1:%FF", "UTF-8"),
         (&format!("get:1:{}", "x".repeat(65)), "at most 64"),

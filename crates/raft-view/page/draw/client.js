@@ -7,16 +7,16 @@
 import { TIMER_GAP } from '#draw/layout';
 import { square } from '#draw/shapes';
 import { clamp } from '#model/sorted';
-import { shorthand, tagText } from '#text/commands';
+import { shortened, shorthand, tagText } from '#text/commands';
 import { html } from '#text/markup';
 
 /** Half the size of the client's box. */
-const REACH = { x: 27, y: 17 };
+const REACH = { x: 29, y: 17 };
 
 /** The client stands in the middle, equally far from all servers. @param {Layout} layout @returns {Point} */
 function placeOf({ places, width }) {
   // With fewer than three servers, a server or a link is there.
-  if (places.size < 3) return { x: width / 4, y: 2 * REACH.y };
+  if (places.size < 3) return { x: width / 2, y: 2 * REACH.y };
   return { x: width / 2, y: [...places.values()].reduce((sum, { y }) => sum + y, 0) / places.size };
 }
 
@@ -28,7 +28,7 @@ export function clientBox(layout) {
 
 /** @param {Errand['event']} event */
 function tagOf(event) {
-  const outcome = event.type === 'response' && (event.error ? 'failed' : 'ok');
+  const outcome = event.type === 'response' && (event.error ? 'error' : 'ok');
   const kind = event.type === 'request' && event.kind;
   if (event.count > 1) return square('', `${kind || outcome} ×${event.count}`);
   const command = event.type === 'request' && event.command;
@@ -44,10 +44,13 @@ function tagOf(event) {
 export function drawClient(call, errand, layout) {
   const [from, to] = [placeOf(layout), call && layout.places.get(call.request.node)];
   const isAnswered = call?.response !== undefined && errand === undefined;
-  const state = !call ? 'ready' : !isAnswered ? 'waiting' : call.response?.error ? 'failed' : 'got ok';
+  const state = !call ? 'ready' : !isAnswered ? 'waiting' : call.response?.error ? 'got error' : 'got ok';
+  // An answer stays in sight for long, so it names its request.
+  const value = isAnswered ? call.request.command?.value : undefined;
+  const caption = value ? `${shortened(value, 2)}: ${call?.response?.error ? 'error' : 'ok'}` : state;
   const box = html`<g id="client" transform="translate(${from.x} ${from.y})" role="img" aria-label="client, ${state}">
     <rect class="shape" x="${-REACH.x}" y="${-REACH.y}" width="${2 * REACH.x}" height="${2 * REACH.y}"/>
-    <text class="sign title" y="-2">client</text><text class="sign state" y="12">${state}</text></g>`;
+    <text class="sign title" y="-2">client</text><text class="sign state" y="12">${caption}</text></g>`;
   if (!to) return html`<g class="client">${box}</g>`;
   const distance = Math.hypot(to.x - from.x, to.y - from.y);
   const at = (/** @type {number} */ way) => ({

@@ -19,6 +19,9 @@ export function element(id, type) {
 export const attributeAt = ({ target }, name) =>
   (target instanceof Element ? target.closest(`[${name}]`)?.getAttribute(name) : undefined) ?? undefined;
 
+/** The second half of a double click would hit the button that has replaced the first. @param {MouseEvent} event */
+export const isRepeated = ({ detail }) => detail === 2;
+
 /** @type {WeakMap<Element, string>} */
 const shown = new WeakMap();
 

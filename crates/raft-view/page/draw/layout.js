@@ -19,7 +19,7 @@ const SIZES = {
 
 /** @param {number[]} ids @param {number} width @param {boolean} isShort whether the window is @returns {Layout} */
 export function layOut(ids, width, isShort) {
-  const size = SIZES[width < 420 ? 'narrow' : isShort ? 'short' : 'full'];
+  const size = SIZES[width < 400 ? 'narrow' : isShort ? 'short' : 'full'];
   const more = Math.min(6, Math.max(0, ids.length - 3));
   const radius = size.radius - more * size.shrink;
   const height = size.height + Math.min(more, 3) * size.growth;

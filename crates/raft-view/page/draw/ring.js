@@ -12,7 +12,7 @@ import { clamp } from '#model/sorted';
 import { idsOf, isDown, lookOf, majorityOf, votersOf } from '#model/world';
 import { tagText } from '#text/commands';
 import { classes, html } from '#text/markup';
-import { colour } from '#text/words';
+import { colour, names } from '#text/words';
 
 /** @typedef {{picked: string, isLive: boolean, followed?: Followed}} Options */
 
@@ -25,10 +25,25 @@ export const pickable = (pick, label) => html`data-pick="${pick}" tabindex="0" r
 /** @param {World} world @param {Layout} layout @param {Options} options */
 export function drawServers(world, layout, options) {
   const servers = world.shown();
+  const groups = world.groups();
+  // In a larger cluster, the cut links between groups would hide the groups.
+  /** @type {(a: Server, b: Server) => boolean} */
+  const isHidden = (a, b) => groups.length > 0 && servers.length > 3 && world.isCut(a.id, b.id);
   const links = servers.flatMap((a, i) =>
-    servers.slice(i + 1).map((b) => drawLink(a, b, world, layout, options.picked)),
+    servers.slice(i + 1).map((b) => !isHidden(a, b) && drawLink(a, b, world, layout, options.picked)),
   );
-  return html`${links}${servers.map((server) => drawServer(server, world, layout, options))}`;
+  const islands = groups.map((group) => drawGroup(group, layout));
+  const discs = servers.map((server) => drawServer(server, world, layout, options));
+  return html`<g>${islands}</g><g>${links}</g>${discs}`;
+}
+
+/** The servers that reach each other stand on one island. @param {number[]} group @param {Layout} layout */
+function drawGroup(group, { places, radius }) {
+  const points = group.flatMap((id) => places.get(id) ?? []);
+  const path = html`M${points.map(({ x, y }) => html`${x} ${y} `)}Z`;
+  const width = 2 * (radius + TIMER_GAP + 4);
+  return html`<g class="group" role="img" aria-label="group of ${names(group)}">
+    <path class="shore" d="${path}" stroke-width="${width + 2}"/><path d="${path}" stroke-width="${width}"/></g>`;
 }
 
 /** @param {Server} a @param {Server} b @param {World} world @param {Layout} layout @param {string} picked */
@@ -117,9 +132,9 @@ function captionOf(server, world, isLive) {
   const cluster = world.members();
   const position = cluster.learners.includes(id) ? 'learner' : idsOf(cluster).includes(id) ? role : 'non-member';
   const title = role === 'follower' ? position : role;
-  if (pendingWrite !== undefined && !isLive) return [title, `term ${term}, syncing`];
-  if (role === 'leader') return [title, `term ${term}`];
-  if (role !== 'follower') return [title, `term ${term}, ${grants.length} of ${votersOf(members).length} votes`];
+  if (pendingWrite !== undefined && !isLive) return [title, `term ${term}, saving`];
+  if (role === 'candidate') return [title, `term ${term}, ${grants.length} of ${votersOf(members).length} votes`];
+  if (role !== 'follower') return [title, `term ${term}`];
   return [title, vote === undefined ? `term ${term}` : `term ${term}, voted n${vote}`];
 }
 

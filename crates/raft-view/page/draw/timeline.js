@@ -36,7 +36,7 @@ class Window {
     const shown = [this.from, this.to].flatMap((t) => history.worldAt(t).shown());
     const changing = [...history.lanes].filter(([, lane]) => between(lane, this.from, this.to).length > 0);
     this.ids = [...new Set([...shown.map(({ id }) => id), ...changing.map(([id]) => id)])].sort((a, b) => a - b);
-    this.spacing = this.ids.length > 3 ? 18 : 26;
+    this.spacing = this.ids.length > 5 ? 13 : this.ids.length > 3 ? 16 : 24;
     this.bottom = TOP + this.spacing * Math.max(0, this.ids.length - 1);
   }
 

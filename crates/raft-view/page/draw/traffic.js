@@ -95,6 +95,8 @@ function labelOf(body) {
   switch (body.kind) {
     case 'AppendEntriesReply':
       return body.matched === undefined ? 'no match' : `stored to ${body.matched}`;
+    case 'PreVote':
+      return 'PreVote (addition)';
     case 'PreVoteReply':
       return 'would vote';
     case 'RequestVoteReply':

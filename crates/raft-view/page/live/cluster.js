@@ -11,12 +11,15 @@ import { between } from '#model/sorted';
  * Where the events come from and the actions go: real servers, or the playground's simulated ones.
  * @typedef {object} Backend
  * @property {Time} time
+ * @property {string} key the only key that the stories write
  * @property {Status | undefined} status absent without fault controls
  * @property {number | undefined} [home] the server that has served the page
  * @property {boolean} [isEncrypted] whether TLS hides single messages from the fault controls
  * @property {number[]} writable the servers through which the reader may write
  * @property {() => Promise<void>} catchUp resolves when the recording has everything that has happened
  * @property {() => Promise<void>} next resolves after a round, in which some time passes
+ * @property {(t: number) => Promise<void>} [rewind] makes a time of the past the present
+ * @property {(ms: number) => void} [idle] lets virtual time pass
  * @property {(action: Action) => Promise<Status>} act
  * @property {(id: number, key: string, value: string, timeoutMs: number) => Promise<void>} write
  * @property {(id: number, key: string) => Promise<string | null>} read
@@ -24,6 +27,8 @@ import { between } from '#model/sorted';
 
 /** How long a replay goes on after its last sentence begins, in units of the film. */
 const TAIL = 3;
+/** The live picture samples the messages of a little less than this time. */
+export const REST_MS = 400;
 
 export class Cluster {
   /** @param {View} view @param {Backend} backend */
@@ -50,6 +55,13 @@ export class Cluster {
     this.view.player.goToEnd();
     await this.backend.catchUp();
     return this.history.end;
+  }
+
+  /** Returns the time at which the reader's next action happens: the moment shown, unless the servers are real. */
+  async branch() {
+    const { t } = this.view.player;
+    if (t < this.history.end) await this.backend.rewind?.(t);
+    return this.now();
   }
 
   /**
@@ -96,6 +108,11 @@ export class Cluster {
     await this.backend.catchUp();
     for (let round = 0; round < rounds && !this.isStopped && !find(); round++) await this.backend.next();
     return find() || undefined;
+  }
+
+  /** Lets virtual time pass, so that the live picture no longer repeats the messages of the last action. */
+  rest() {
+    this.backend.idle?.(REST_MS);
   }
 
   /** Returns the leader, once all servers that it reaches follow it and know that its whole log is committed. */

@@ -6,12 +6,13 @@ import { post } from '#live/nodes';
 /** @typedef {[from: number, to: number]} Link */
 /** @typedef {'heartbeat' | 'append' | 'ack'} MessageKind */
 /**
- * Only the playground has `timeout`, `transfer` and `snapshot`.
+ * Only the playground has `crash`, `timeout`, `transfer`, `snapshot` and `lose`.
  * @typedef {{do: 'status' | 'add'}
  *   | {do: 'kill' | 'restart' | 'pause' | 'resume' | 'remove', id: number}
- *   | {do: 'timeout' | 'transfer' | 'snapshot', id: number}
+ *   | {do: 'crash' | 'timeout' | 'transfer' | 'snapshot', id: number}
  *   | {do: 'cut' | 'heal', links?: Link[]}
  *   | {do: 'delay', ms: number, links?: Link[]}
+ *   | {do: 'lose', message: string, link: Link, sent: number}
  *   | {do: 'drop', message: MessageKind, link: Link}} Action
  */
 /**
@@ -40,6 +41,9 @@ export const linksBetween = (group, others) =>
           ]),
       ),
   );
+
+/** Returns both directions of all links within a group. @type {(group: number[]) => Link[]} */
+export const linksWithin = (group) => group.flatMap((id, i) => linksBetween([id], group.slice(i + 1)));
 
 /** Whether `heal` has anything to do. @type {(status: Status) => boolean} */
 export const hasLinkFaults = ({ cut, delayed, dropping = [] }) => cut.length + delayed.length + dropping.length > 0;

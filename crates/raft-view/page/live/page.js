@@ -11,7 +11,7 @@ import { Panel } from '#live/panel';
 import { Remote } from '#live/remote';
 import { SECOND } from '#model/format';
 import { idsOf } from '#model/world';
-import { STORIES } from '#stories/guide';
+import { STORIES } from '#stories/shelf';
 import { html } from '#text/markup';
 import { duration } from '#text/words';
 
@@ -32,7 +32,7 @@ export function goLive(view) {
   };
 
   // A proxy may serve the page at a path without a closing slash.
-  for (const link of document.querySelectorAll('a[target]')) {
+  for (const link of document.querySelectorAll('header a[target]')) {
     link.setAttribute('href', new URL(link.getAttribute('href') ?? '', home()).href);
   }
   element('link').hidden = true;

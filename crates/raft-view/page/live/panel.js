@@ -1,7 +1,7 @@
 // What the reader can do with any running cluster: faults, writes, stories, replays and saving.
 
 /** @import {Cluster} from '#live/cluster' */
-/** @import {Shelf} from '#stories/guide' */
+/** @import {Shelf} from '#stories/shelf' */
 import { attributeAt, element } from '#draw/dom';
 import { Faults } from '#live/faults';
 import { save } from '#live/save';
@@ -28,10 +28,9 @@ export class Panel {
   }
 
   draw() {
-    // A fault or a write from elsewhere would spoil a story, whose text also needs their room.
-    this.#faults.draw(!this.guide.isOpen);
-    this.#writeBox.draw(!this.guide.isOpen);
     this.guide.draw();
+    this.#faults.draw(this.guide.allowsActions);
+    this.#writeBox.draw(this.guide.allowsActions);
   }
 }
 

@@ -9,6 +9,7 @@ import { Failure } from '#live/nodes';
 /** @implements {Backend} */
 export class Remote {
   time = /** @type {const} */ ('real');
+  key = 'story';
   isEncrypted = location.protocol === 'https:';
 
   /** @param {Feed} feed @param {Nodes} nodes @param {Control | undefined} control */

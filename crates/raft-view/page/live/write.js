@@ -1,7 +1,8 @@
 // The write box: sets or reads a key through any server, and replays what follows from that request.
 
 /** @import {Cluster} from '#live/cluster' */
-import { element, show } from '#draw/dom';
+/** @import {Markup} from '#text/markup' */
+import { element } from '#draw/dom';
 import { html } from '#text/markup';
 import { quoted } from '#text/words';
 
@@ -13,10 +14,16 @@ export class WriteBox {
   #cluster;
   #form = element('write', HTMLFormElement);
   #isBusy = false;
+  /** The server that the reader has chosen. */
+  #chosen = 0;
 
   /** @param {Cluster} cluster */
   constructor(cluster) {
     this.#cluster = cluster;
+    element('through').addEventListener('input', () => {
+      this.#chosen = Number(element('through', HTMLSelectElement).value);
+    });
+    this.#form.addEventListener('focusin', () => cluster.view.onPick());
     this.#form.addEventListener('submit', async (event) => {
       event.preventDefault();
       if (this.#isBusy) return;
@@ -34,38 +41,49 @@ export class WriteBox {
     const { writable: ids, home } = this.#cluster.backend;
     this.#form.hidden = !isOffered || ids.length === 0;
     const select = element('through', HTMLSelectElement);
-    if (ids.join() === [...select.options].map(({ value }) => value).join()) return;
-    const chosen = ids.includes(Number(select.value)) ? Number(select.value) : home;
-    select.replaceChildren(...ids.map((id) => new Option(`n${id}`, String(id), false, id === chosen)));
+    const isListed = ids.join() === [...select.options].map(({ value }) => value).join();
+    if (!isListed) select.replaceChildren(...ids.map((id) => new Option(`n${id}`, String(id))));
+
+    const { history, view } = this.#cluster;
+    const id = ids.includes(this.#chosen) ? this.#chosen : (home ?? history.worldAt(view.player.t).leader()?.id);
+    if (id && ids.includes(id) && select.value !== String(id)) select.value = String(id);
+  }
+
+  /** @param {Markup} text @param {number} id the server that was asked @param {number} from */
+  #report(text, id, from) {
+    const response = this.#cluster.eventsSince('response', from).find(({ node }) => node === id);
+    this.#cluster.view.remark = { text, t: response?.t };
   }
 
   /** @param {number} id @param {string} key */
   async #read(id, key) {
     const cluster = this.#cluster;
-    Object.assign(cluster.view, { picked: '', followed: undefined });
-    show('remark', html`<p>Reading through n${id}…</p>`);
-    const from = await cluster.now();
+    cluster.view.pick('');
+    Object.assign(cluster.view, { followed: undefined, remark: { text: html`Reading through n${id}…` } });
+    const from = await cluster.branch();
     const outcome = await cluster.backend.read(id, key).then(
       (value) =>
         html`n${id} has read ${quoted(key)}: it ${value === null ? 'does not exist' : html`is ${quoted(value)}`}.`,
       (failure) => html`The read through n${id} failed: “${failure.message}”.`,
     );
     await cluster.now();
-    show('remark', html`<p>${outcome}</p>`);
+    cluster.rest();
+    this.#report(outcome, id, from);
     cluster.replay(from);
   }
 
   /** @param {number} id @param {string} key @param {string} value */
   async #write(id, key, value) {
     const cluster = this.#cluster;
-    Object.assign(cluster.view, { picked: '', followed: { key } });
-    show('remark', html`<p>Writing through n${id}…</p>`);
-    const from = await cluster.now();
+    cluster.view.pick('');
+    Object.assign(cluster.view, { followed: { key }, remark: { text: html`Writing through n${id}…` } });
+    const from = await cluster.branch();
     const failure = await cluster.write(id, key, value, TIMEOUT_MS);
     await cluster.now();
     const index = cluster.world.leader()?.commit ?? 0;
     // The followers learn of the commit with the next heartbeat, or later if a message is lost.
     await cluster.until(() => failure || cluster.hasSpread(index), MAX_ROUNDS);
+    cluster.rest();
 
     const request = cluster
       .eventsSince('request', from)
@@ -75,11 +93,9 @@ export class WriteBox {
       ? html`The write through n${id} failed: “${failure.message}”. It
         ${failure.maybeApplied ? 'may still be' : 'was not'} applied.`
       : html`n${id} has set ${quoted(key)} to ${quoted(value)}.`;
-    show(
-      'remark',
-      html`<p>${outcome} ${!isTold && !failure && 'The cluster is too busy to follow a single write.'}</p>`,
-    );
-    if (isTold) cluster.replay(request.t - 1);
+    const isCrowded = !isTold && !failure && cluster.backend.time === 'real';
+    this.#report(html`${outcome} ${isCrowded && 'The cluster is too busy to follow a single write.'}`, id, from);
+    if (request && !isCrowded) cluster.replay(request.t - 1);
     cluster.view.refresh();
   }
 }

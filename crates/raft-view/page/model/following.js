@@ -6,7 +6,12 @@
 import { countUntil } from '#model/sorted';
 
 /** @typedef {string | null} Value `null` if the key does not exist */
-/** @typedef {{key: string, known?: {index: number, value: Value}}} Followed `known` is its value as of an index */
+/**
+ * @typedef {object} Followed
+ * @property {string} key
+ * @property {{index: number, value: Value}} [known] its value as of an index
+ * @property {number} [since] earlier requests are not shown
+ */
 /** @typedef {{request: EventOf<'request'>, response?: EventOf<'response'>}} Call */
 
 /** These operations never change a key. */
@@ -43,14 +48,15 @@ export function valueOn({ key, known }, server, world) {
 }
 
 /** Returns a key's last write up to a time. @param {Followed} followed @param {History} history @param {number} t */
-export function callAt({ key }, { clients }, t) {
+export function callAt({ key, since = -Infinity }, { clients }, t) {
   const count = countUntil(clients, t);
   /** @type {Call | undefined} */
   let call;
   for (const event of clients.slice(Math.max(0, count - CANDIDATES), count)) {
     if (event.type === 'request' && event.kind === 'write' && event.command?.key === key) call = { request: event };
+    if (event.type === 'request' && event.kind === 'read' && call?.response) call = undefined;
     const isResponse = event.type === 'response' && event.node === call?.request.node && event.id === call.request.id;
     if (call && isResponse) call.response ??= event;
   }
-  return call;
+  return call && call.request.t > since ? call : undefined;
 }

@@ -40,7 +40,7 @@
  *   | {type: 'snapshot', base: Position, installed: boolean}
  *   | {type: 'send', peer: number, message: Body}
  *   | {type: 'receive', peer: number, message: Body}
- *   | {type: 'lost', peer: number, message: Body, reason: string}
+ *   | {type: 'lost', peer: number, message: Body, reason: string, sent?: number}
  *   | {type: 'gone', peer: number}
  *   | {type: 'request', id: number, kind: string, count: number, command?: Command}
  *   | {type: 'response', id: number, count: number, error?: string}

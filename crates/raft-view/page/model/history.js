@@ -110,8 +110,9 @@ export class History {
     this.#followLane(event.t, server);
     if (event.type === 'gone') this.#followLane(event.t, this.world.server(event.peer));
 
-    const prelude = this.#narrator.foretell(event, before, this.world);
+    const prelude = this.#narrator.foretell(event, before, (t) => this.worldAt(t));
     if (prelude) this.film.mark(prelude.t);
+    if (this.#narrator.retract(event, this.world)) this.film.mark(event.t);
     const moment = this.#narrator.tell(event, before, this.world);
     if (moment) this.film.mark(moment.t);
     // Without a leader, a client retries many times a second.
@@ -138,8 +139,10 @@ export class History {
       if (!message.isRoutine) this.#highlight(event);
     }
     if (event.type === 'lost') this.#messages.lose(event);
+    if (event.type === 'lost' && event.sent !== undefined) this.film.mark(event.sent);
     if (event.type === 'fault') {
       this.#messages.forgetRoutine();
+      if (event.fault === 'cut') this.#messages.cut(event);
       for (const { t } of this.#messages.drop(event)) this.film.mark(t);
     }
     // A killed server takes its unread events with it.

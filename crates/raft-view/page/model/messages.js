@@ -122,10 +122,21 @@ export class Messages {
   }
 
   /** @param {EventOf<'lost'>} event */
-  lose({ t, node, peer, message: body, reason }) {
-    const age = (/** @type {Message} */ one) => (one.received === undefined ? t - one.t : Infinity);
-    const message = this.#link(node, peer).take(JSON.stringify(body), age);
-    if (message) message.obstacle ??= reason;
+  lose({ t, node, peer, message: body, reason, sent }) {
+    const distance = (/** @type {Message} */ one) =>
+      one.received === undefined ? Math.abs((sent ?? t) - one.t) : Infinity;
+    const message = this.#link(node, peer).take(JSON.stringify(body), distance);
+    if (!message) return;
+    message.obstacle ??= reason;
+    if (sent !== undefined) Object.assign(message, { dropped: t, isRoutine: false });
+  }
+
+  /** A cut also takes the messages that are on their way. @param {EventOf<'fault'>} event */
+  cut({ t, node, peer = 0 }) {
+    for (const { message } of this.#link(node, peer).open) {
+      if (!isOnItsWay(message, t) || message.isUnobserved) continue;
+      Object.assign(message, { obstacle: 'the link is cut', dropped: t });
+    }
   }
 
   /**
@@ -159,6 +170,12 @@ export class Messages {
     this.#links.set(direction(from, to), link);
     return link;
   }
+}
+
+/** Whether a message has left by a time, and has neither arrived nor met its obstacle. @param {Message} message @param {number} at */
+export function isOnItsWay({ t, received, obstacle, dropped }, at) {
+  const end = received ?? dropped ?? (obstacle ? t : t + MAX_TRANSIT);
+  return t <= at && at < end;
 }
 
 /**

@@ -6,10 +6,10 @@
 /** @import {Recording} from '#model/recording' */
 /** @import {Server, World} from '#model/world' */
 import { QUIET } from '#model/film';
-import { direction, isHeartbeat, SECOND } from '#model/format';
+import { direction, isHeartbeat, MILLISECOND, SECOND } from '#model/format';
 import { lossOf } from '#model/messages';
 import { between, countUntil } from '#model/sorted';
-import { lookOf } from '#model/world';
+import { isDown, lookOf } from '#model/world';
 
 /** @typedef {{message: Message, progress: number, loss?: string}} Flight past a progress of 1, it shows its loss */
 /** @typedef {{event: EventOf<'request' | 'response'>, progress: number}} Errand */
@@ -65,7 +65,9 @@ export function motionAt({ history, timing }, world, t, isPlaying) {
   for (const server of world.shown().filter(hasTimer)) {
     if (!server.timer) continue;
     const elapsed = (server.process === 'paused' ? (server.pausedAt ?? t) : t) - server.timer.t;
-    const isBlurred = isRushing && server.process === 'running';
+    // The heartbeats that have set it again may have been discarded.
+    const isUnrecorded = elapsed > server.timer.us && to.t - t > QUIET;
+    const isBlurred = (isRushing || isUnrecorded) && server.process === 'running';
     timers.set(server.id, (isBlurred ? (timing.min + timing.max) / 2 : server.timer.us - elapsed) / timing.max);
   }
   return { flights: flights.slice(-MAX_FLIGHTS), errands, timers };
@@ -84,30 +86,44 @@ export function queued(undelivered) {
   });
 }
 
+/** Whether a message of the recent past could be sent now, and would fare the same. @param {Message} message @param {World} world */
+function isTypical({ from, to, body, received }, world) {
+  const sender = world.server(from);
+  const isBlocked = world.isCut(from, to) || isDown(world.server(to));
+  const isOfTerm = body.term === sender.term || body.kind.startsWith('Forward');
+  return sender.process === 'running' && isOfTerm && isBlocked === (received === undefined);
+}
+
 /**
  * The present is too fast to watch. Like a stroboscope, this takes the latest message on each link and shows it slowly:
  * first the requests, then the replies.
  */
 export class Stroboscope {
   #cycle = -1;
+  /** The latest notable moment when the sample was taken. @type {object | undefined} */
+  #occasion;
   /** @type {Message[]} */
   #sample = [];
-  /** The election timeouts before and after the sample's requests arrive. @type {Map<number, number>[]} */
-  #timeouts = [new Map(), new Map()];
+  /** The latest timeouts. Each sample shows the next, since they are random. @type {EventOf<'timer'>[]} */
+  #timers = [];
 
   /** @param {Recording} recording @param {number} cycles grows by one for each sample @returns {Motion} */
   motion({ history, timing }, cycles) {
     const { world, end } = history;
     const followers = world.shown().filter(hasTimer);
-    if (Math.floor(cycles) !== this.#cycle) {
+    const occasion = history.moments.findLast(({ mark }) => mark) ?? history;
+    if (Math.floor(cycles) !== this.#cycle || occasion !== this.#occasion) {
+      this.#occasion = occasion;
       this.#cycle = Math.floor(cycles);
-      const recent = between(history.messages, end - SECOND / 3, end);
-      const complete = recent.filter((one) => one.received !== undefined || one.obstacle);
+      const longestDelay = Math.max(0, ...world.delays.values()) * MILLISECOND;
+      const recent = between(history.messages, end - SECOND / 3 - longestDelay, end);
+      const complete = recent.filter((one) => (one.received !== undefined || one.obstacle) && isTypical(one, world));
       // Under load, entries say more than the heartbeats between them.
       const ranked = [...complete, ...complete.filter((one) => !isHeartbeat(one.body) && world.leader())];
       this.#sample = [...new Map(ranked.map((one) => [direction(one.from, one.to), one])).values()];
-      const timeouts = followers.map((one) => /** @type {const} */ ([one.id, one.timer?.us ?? timing.min]));
-      this.#timeouts = [this.#timeouts[1], new Map(timeouts)];
+      this.#timers = between(history.events, end - SECOND / 3, end).flatMap((event) =>
+        event.type === 'timer' ? [event] : [],
+      );
     }
     const phase = (cycles % 1) * 2.4;
     const flights = this.#sample.flatMap((message) => {
@@ -116,7 +132,8 @@ export class Stroboscope {
     });
     const elapsed = (((phase + 1.4) % 2.4) / 2.4) * timing.heartbeat;
     const timers = followers.map(({ id, process, timer, pausedAt = end }) => {
-      const sampled = this.#timeouts[phase < 1 ? 0 : 1].get(id) ?? timing.min;
+      const own = this.#timers.filter(({ node }) => node === id);
+      const sampled = own[(this.#cycle + (phase < 1 ? 0 : 1)) % own.length]?.us ?? timer?.us ?? timing.min;
       const left = process === 'paused' ? (timer ? timer.t + timer.us - pausedAt : 0) : sampled - elapsed;
       return /** @type {const} */ ([id, left / timing.max]);
     });

@@ -13,6 +13,8 @@ const LONGEST_SENTENCE = 12;
 const LONGEST_STRETCH = 2;
 /** With reduced motion, the playhead jumps to the next sentence after so many seconds. */
 const SECONDS_PER_JUMP = 5;
+/** In seconds: a replay without sentences takes no longer. */
+const LONGEST_SILENT_REPLAY = 9;
 /** A step stops this far into a sentence's film, where its messages have left their sender. */
 const LEAD_IN = 0.7;
 
@@ -23,11 +25,14 @@ export class Player {
   slowdown = 0;
   /** Whether to jump from sentence to sentence instead of moving. */
   jumps = false;
+  /** Whether the sentences are shown. Otherwise a replay does not wait for them to be read. */
+  isNarrated = true;
   /** Whether the recording grows by itself. */
   isLive;
   /** Called for a step forward from the very end. */
   onStepBeyond = () => {};
   #t = 0;
+  #from = 0;
   /** Where playing ends. */
   #until = Infinity;
   /** Whether the playhead then stays there. */
@@ -48,10 +53,11 @@ export class Player {
     return this.mode === 'live' ? end : clamp(this.#t, start, end);
   }
 
-  /** The sentence at the playhead; none before the first. */
+  /** The sentence at the playhead; none before the first, or once the picture has outdated it. */
   get moment() {
     const { moments } = this.#recording.history;
-    return moments[countUntil(moments, this.t) - 1];
+    const latest = moments[countUntil(moments, this.t) - 1];
+    return this.t < (latest?.until ?? Infinity) ? latest : undefined;
   }
 
   /** Pauses at a time. @param {number} t */
@@ -68,6 +74,7 @@ export class Player {
   /** Plays a stretch, and then goes to the end unless it `holds`. @param {number} from @param {number} until */
   replay(from, until, holds = false) {
     [this.mode, this.#t, this.#until, this.#holds, this.#sinceJump] = ['playing', from, until, holds, 0];
+    this.#from = from;
   }
 
   toggle() {
@@ -94,20 +101,30 @@ export class Player {
   /** @param {number} index of a moment */
   #stopAt(index) {
     const { moments, film } = this.#recording.history;
-    const [from, to] = [film.at(moments[index].t), film.at(moments[index + 1]?.t ?? film.end)];
+    const [from, to] = [film.at(moments[index].t), film.at(moments[index].until ?? moments[index + 1]?.t ?? film.end)];
     return Math.max(moments[index].t, film.timeAt(Math.min(from + LEAD_IN, (from + to) / 2)));
   }
 
   /** Moves the playhead, if it is playing. @param {number} seconds since the last call */
   advance(seconds) {
     if (this.mode !== 'playing') return;
-    if (this.jumps) this.#jump(seconds);
+    if (!this.isNarrated) this.#t = this.#afterWatching(seconds);
+    else if (this.jumps) this.#jump(seconds);
     else this.#t = this.slowdown ? this.#afterSlowedTime(seconds) : this.#afterReading(seconds);
     const { film } = this.#recording.history;
     // The film of a live recording keeps growing by a little, so its very end is never reached.
     if (film.at(this.#t) < film.at(this.#until) - 0.01) return;
     if (this.#holds) this.seek(this.#until);
     else this.goToEnd();
+  }
+
+  /** @param {number} seconds */
+  #afterWatching(seconds) {
+    if (this.jumps) return this.#until;
+    const { film } = this.#recording.history;
+    const length = film.at(this.#until) - film.at(this.#from);
+    const pace = Math.max(MAX_PACE, length / LONGEST_SILENT_REPLAY);
+    return film.timeAt(film.at(this.t) + seconds * pace);
   }
 
   /** @param {number} seconds */
@@ -130,8 +147,9 @@ export class Player {
   #afterReading(seconds) {
     const { moments, film, opening } = this.#recording.history;
     const next = countUntil(moments, this.t);
-    const moment = moments[next - 1];
-    const [from, to] = [moment?.t ?? opening, Math.min(moments[next]?.t ?? film.end, this.#until)];
+    const { moment } = this;
+    const from = moment?.t ?? moments[next - 1]?.until ?? opening;
+    const to = Math.min(moment?.until ?? moments[next]?.t ?? film.end, this.#until);
     const characters = moment?.text.source.replace(/<[^>]*>|\s+(?=\s)/g, '').length ?? 80;
     const length = film.at(to) - film.at(from);
     const pace = clamp(

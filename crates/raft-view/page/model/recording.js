@@ -3,12 +3,14 @@
 /** @import {Event, EventOf} from '#model/format' */
 /** @import {Narration} from '#text/narrator' */
 import { Clocks } from '#model/clocks';
-import { MILLISECOND } from '#model/format';
+import { isHeartbeat, MILLISECOND } from '#model/format';
 import { History } from '#model/history';
 import { countUntil } from '#model/sorted';
 
-/** Some minutes of an idle cluster, or half a minute of a busy one. Beyond it, the older half is discarded. */
+/** Half a minute of a busy cluster. Beyond it, idle heartbeats are discarded, and then the older half. */
 const MAX_EVENTS = 100_000;
+/** The heartbeats this near to a notable event explain it, and are kept. */
+const NEAR = 100 * MILLISECOND;
 
 /** @type {(a: Event, b: Event) => number} */
 const byTime = (a, b) => a.t - b.t;
@@ -54,6 +56,11 @@ export class Recording {
     const [header] = this.headers.values();
     const [min, max] = header?.election_ms ?? [150, 300];
     return { heartbeat: (header?.heartbeat_ms ?? 30) * MILLISECOND, min: min * MILLISECOND, max: max * MILLISECOND };
+  }
+
+  /** Whether the first events have been discarded. */
+  get isShortened() {
+    return this.#discarded > -Infinity;
   }
 
   /** Converts a time of a server's clock. @param {number} node @param {number} t */
@@ -104,8 +111,18 @@ export class Recording {
     if (events.length < MAX_EVENTS) return true;
     const { t } = events[events.length - MAX_EVENTS / 2];
     if (kept < t) return false;
-    this.discardUpTo(t);
+
+    const notable = events.filter((event) => event.t > kept - NEAR || !this.#isIdle(event));
+    if (notable.length < 0.75 * MAX_EVENTS) this.#rebuild(notable);
+    else this.discardUpTo(t);
     return true;
+  }
+
+  /** Whether an event belongs to the heartbeats in the middle of a quiet time. @param {Event} event */
+  #isIdle(event) {
+    const isOfHeartbeats = event.type === 'timer' || ('message' in event && isHeartbeat(event.message));
+    const [from, to] = this.history.film.stretchAt(event.t);
+    return isOfHeartbeats && event.t > from.t + NEAR && event.t < to.t - NEAR;
   }
 
   /** Replaces the events up to a time with the state that they add up to. @param {number} t */

@@ -3,7 +3,7 @@
 /** @import {Event, EventOf, Members, Position, Role, Run} from '#model/format' */
 /** @import {Followers} from '#model/progress' */
 import { direction, isGrant } from '#model/format';
-import { appended, compacted, runAt, termAt } from '#model/log';
+import { appended, compacted, endOf, runAt } from '#model/log';
 import { initialProgress, progressAfter } from '#model/progress';
 
 /**
@@ -22,7 +22,7 @@ import { initialProgress, progressAfter } from '#model/progress';
  * @property {number} [vote]
  * @property {number} [leader]
  * @property {boolean} [isLeaderGone] whether that leader's host has refused a connection
- * @property {number[]} grants who has granted it a vote in the current round
+ * @property {number[]} grants who has granted it a vote in its current election
  * @property {Followers} followers what it knows of their logs, while it leads
  * @property {{t: number, us: number}} [timer]
  * @property {Position} base
@@ -35,6 +35,9 @@ import { initialProgress, progressAfter } from '#model/progress';
  */
 
 /** @typedef {Role | 'down' | 'unknown'} Look */
+
+/** More terms than the recorded part of a log has. */
+const MAX_TERMS = 200;
 
 /** @type {(id: number) => Server} */
 const unknownServer = (id) => ({
@@ -74,6 +77,11 @@ export const idsOf = (members) => [...votersOf(members), ...members.learners];
 /** @type {(voters: number[]) => number} */
 export const majorityOf = (voters) => Math.floor(voters.length / 2) + 1;
 
+/** Whether these servers can decide. A joint configuration needs two majorities. @param {Members} members @param {number[]} ids */
+export function isQuorum({ voters, old_voters = voters }, ids) {
+  return [voters, old_voters].every((all) => all.filter((id) => ids.includes(id)).length >= majorityOf(all));
+}
+
 export class World {
   /** @type {Map<number, Server>} */
   servers = new Map();
@@ -81,10 +89,12 @@ export class World {
   cuts = new Set();
   /** The milliseconds by which a direction is delayed. @type {Map<string, number>} */
   delays = new Map();
+  /** The last committed index of each term. A restart makes a server forget it. @type {ReadonlyMap<number, number>} */
+  committed = new Map();
 
   copy() {
     const [servers, cuts, delays] = [new Map(this.servers), new Set(this.cuts), new Map(this.delays)];
-    return Object.assign(new World(), { servers, cuts, delays });
+    return Object.assign(new World(), { servers, cuts, delays, committed: this.committed });
   }
 
   /** @param {number} id */
@@ -125,22 +135,46 @@ export class World {
   commandAt(server, index) {
     const term = runAt(server, index)?.term;
     const copies = [server, ...this.servers.values()].map((one) => runAt(one, index));
-    return copies.find((run) => run?.command && run.term === term)?.command;
+    // What a snapshot has replaced was committed.
+    const isSame = (/** @type {Run} */ run) =>
+      index <= server.base.index ? this.isCommitted({ index, term: run.term }) : run.term === term;
+    return copies.find((run) => run?.command && isSame(run))?.command;
   }
 
-  /** Whether any server knows that an entry is committed. @param {Position} entry */
+  /** Whether any server has seen an entry committed. @param {Position} entry */
   isCommitted({ index, term }) {
-    // Of the entries in a snapshot, only those of its last term can be told from others with the same index.
-    const isInSnapshot = (/** @type {Server} */ { base }) => index < base.index && term === base.term;
-    return [...this.servers.values()].some(
-      (one) => index <= one.commit && (termAt(one, index) === term || isInSnapshot(one)),
-    );
+    // All entries of a term are from one leader's log, so the last one that is committed decides.
+    return index <= (this.committed.get(term) ?? 0);
   }
 
   /** Returns the voters that a server can exchange messages with, itself included. @param {Server} server */
   reachedBy({ id, members }) {
     const isLinked = (/** @type {number} */ peer) => !this.isCut(id, peer) && !this.isCut(peer, id);
     return votersOf(members).filter((peer) => this.server(peer).process === 'running' && isLinked(peer));
+  }
+
+  /** Whether a server can exchange messages with enough others to decide. @param {Server} server */
+  reachesQuorum(server) {
+    return isQuorum(server.members, this.reachedBy(server));
+  }
+
+  /** Returns the milliseconds that delays add until a majority has replied to a server. @param {Server} server */
+  roundTripOf(server) {
+    /** @type {(from: number, to: number) => number} */
+    const delay = (from, to) => this.delays.get(direction(from, to)) ?? 0;
+    const trip = (/** @type {number} */ peer) => delay(server.id, peer) + delay(peer, server.id);
+    const nearestFirst = this.reachedBy(server).sort((a, b) => trip(a) - trip(b));
+    const decisive = nearestFirst.find((_, i) => isQuorum(server.members, nearestFirst.slice(0, i + 1)));
+    return decisive === undefined ? 0 : trip(decisive);
+  }
+
+  /** Returns the groups of a network in which all links between groups are cut, and no others. Otherwise none. */
+  groups() {
+    const ids = this.shown().map(({ id }) => id);
+    const heard = (/** @type {number} */ id) => ids.filter((other) => !this.isCut(other, id));
+    const isClean = ids.every((id) => heard(id).every((other) => String(heard(other)) === String(heard(id))));
+    const groups = ids.filter((id) => heard(id)[0] === id).map(heard);
+    return isClean && groups.length > 1 ? groups : [];
   }
 
   /** The only place that changes a world. @param {Event} event */
@@ -155,6 +189,19 @@ export class World {
     }
     const changes = changesBy(event, server);
     if (changes) this.#change(server.id, changes);
+    // A follower reports a snapshot's commit index while it still has the entries that the snapshot discards.
+    if (event.type === 'commit' && event.index <= Math.max(...this.committed.values())) return;
+    if (changes?.log || changes?.commit) this.#noteCommits(this.server(server.id));
+  }
+
+  /** @param {Server} server */
+  #noteCommits({ base, log, commit }) {
+    const runs = log.filter((run) => run.index <= commit);
+    const ends = [base, ...runs.map((run) => ({ index: Math.min(commit, endOf(run)), term: run.term }))];
+    for (const { index, term } of ends.reverse()) {
+      if (this.isCommitted({ index, term })) continue;
+      this.committed = new Map([...this.committed].slice(-MAX_TERMS)).set(term, index);
+    }
   }
 
   /** @param {Server} server @param {EventOf<'fault'>} event */
@@ -270,8 +317,7 @@ function changesByRole({ t, from, role, term, reason }, server) {
 
 /** @param {EventOf<'receive'>} event @param {Server} server @returns {Partial<Server> | undefined} */
 function changesByVote({ peer, message }, { role, term, grants }) {
-  const counts =
-    (message.kind === 'PreVoteReply' && role === 'pre-candidate') ||
-    (message.kind === 'RequestVoteReply' && role === 'candidate' && message.term === term);
+  // A recorded pre-vote does not name its round, so a late one could not be distinguished from one that counts.
+  const counts = message.kind === 'RequestVoteReply' && role === 'candidate' && message.term === term;
   return counts && isGrant(message) && !grants.includes(peer) ? { grants: [...grants, peer] } : undefined;
 }

@@ -3,18 +3,20 @@
 /** @import {Action, Link} from '#live/control' */
 
 /** Every browser takes a link of this length. */
-const MAX_CHARACTERS = 8_000;
+export const MAX_CHARACTERS = 8_000;
 /** An hour takes some seconds to run again. */
-const MAX_WAITED_MS = 3_600_000;
+export const MAX_WAITED_MS = 3_600_000;
 export const LIMITS = 'a link holds at most 8,000 characters and an hour of the cluster’s time';
-/** Leaves room for the playhead. */
-const MAX_WRITTEN_CHARACTERS = MAX_CHARACTERS - 50;
 
 /** Returns how long an action waits, if that is what it does. @param {string} [action] */
-export const waitOf = (action = '') => (/^wait:\d+$/.test(action) ? Number(action.split(':')[1]) : undefined);
+export const waitOf = (action = '') =>
+  /^wait:\d+(\.\d{1,3})?$/.test(action) ? Number(action.split(':')[1]) : undefined;
+
+/** Writes milliseconds to the microsecond. @type {(ms: number) => number} */
+export const exactly = (ms) => Number(ms.toFixed(3));
 
 /** @type {(actions: string[]) => number} */
-const waitedIn = (actions) => actions.reduce((sum, action) => sum + (waitOf(action) ?? 0), 0);
+export const waitedIn = (actions) => actions.reduce((sum, action) => sum + (waitOf(action) ?? 0), 0);
 
 /** Divides a link into its parts. The engine checks the setup and the actions. @param {string} fragment with its `#` */
 export function parseLink(fragment) {
@@ -31,7 +33,16 @@ export function parseLink(fragment) {
   const stopped = take('stopped');
   if (stopped !== undefined && stopped !== '1') throw new Error('a stopped cluster is written as stopped=1');
   const story = take('story');
-  return { setup: parts.join('&'), actions, t: t === undefined ? t : Number(t), isStopped: stopped === '1', story };
+  const step = take('step') ?? '1';
+  if (!/^[1-9]\d*$/.test(step)) throw new Error('the step of a story must be a whole number from 1 on');
+  return {
+    setup: parts.join('&'),
+    actions,
+    t: t === undefined ? t : Number(t),
+    isStopped: stopped === '1',
+    story,
+    step: Number(step),
+  };
 }
 
 /** Encodes all that could end a key or a value, or the link in a mail. @param {string} text */
@@ -47,6 +58,7 @@ export function encodeAction(action) {
   if ('id' in action) parts.push(action.id);
   if ('ms' in action) parts.push(action.ms);
   if ('message' in action) parts.push(action.message, ...encodeLinks([action.link]));
+  if ('sent' in action) parts.push(action.sent);
   if ('links' in action) parts.push(...encodeLinks(action.links ?? []));
   return parts.join(':');
 }
@@ -58,30 +70,4 @@ function encodeLinks(links) {
     if (!hasReverse) return [`${from}to${to}`];
     return from < to ? [`${from}-${to}`] : [];
   });
-}
-
-/** All that was done to a cluster, for as long as a link can hold it. */
-export class Script {
-  /** Absent once the experiment is too long. @type {string | undefined} */
-  link;
-  #setup;
-  /** @type {string[]} */
-  #actions = [];
-
-  /** @param {string} setup */
-  constructor(setup) {
-    this.#setup = setup;
-    this.link = `#${setup}`;
-  }
-
-  /** @param {string} action */
-  push(action) {
-    if (this.link === undefined) return;
-    const actions = this.#actions;
-    const continuesWait = waitOf(action) !== undefined && waitOf(actions.at(-1)) !== undefined;
-    actions.push(continuesWait ? `wait:${waitedIn([...actions.splice(-1), action])}` : action);
-    const link = `#${this.#setup}&do=${actions.join(',')}`;
-    const fits = link.length <= MAX_WRITTEN_CHARACTERS && waitedIn(actions) <= MAX_WAITED_MS;
-    this.link = fits ? link : undefined;
-  }
 }

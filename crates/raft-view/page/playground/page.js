@@ -1,38 +1,34 @@
-// The playground: opens the experiment in the address, keeps the address current, and gives the reader the clock.
+// The playground: opens what the address names, and keeps the address current.
 
 /** @import {Mutants} from '#playground/rules' */
+/** @import {Story} from '#stories/shelf' */
 /** @import {Part} from '#text/markup' */
 /** @import {View} from '#view' */
-import { attributeAt, element, show } from '#draw/dom';
-import { Cluster } from '#live/cluster';
+import { course, FIRST_LESSON } from '#course/lessons';
+import { element, show } from '#draw/dom';
+import { Cluster, REST_MS } from '#live/cluster';
 import { Panel } from '#live/panel';
+import { CHALLENGE_START, CHALLENGES } from '#playground/challenges';
+import { Clock } from '#playground/clock';
 import { Engine } from '#playground/engine';
 import { LIMITS, parseLink, waitOf } from '#playground/link';
 import { ruleStories } from '#playground/rules';
 import { Simulation } from '#playground/simulation';
-import { STORIES } from '#stories/guide';
+import { STORIES } from '#stories/shelf';
 import { html } from '#text/markup';
-import { chip, quoted } from '#text/words';
+import { clock } from '#text/words';
 
 const FIRST_SETUP = 'seed=1&servers=3';
-const SIZES = [3, 5, 7];
-/** How often an idle cluster advances, and the address may change. Browsers limit the latter. */
-const TICK_MS = 200;
-/** A link's waits run in pieces of this virtual time, and the page gets a turn after this much real time. */
-const PIECE_MS = 1_000;
-const BUSY_MS = 100;
-/** Far more than a first election takes. */
-const ELECTION_ROUNDS = 100;
-
-const WELCOME = html`<p>These servers run raftd’s real code inside this page, on a simulated network. Raft makes them
-  agree on one log of writes. If you are new to Raft, begin with the story <em>A write</em>. Click anything
-  to have it explained.</p>`;
+/** How often the address may change. Browsers limit that. */
+const ADDRESS_MS = 320;
 
 /** @type {(error: unknown) => string} */
 const messageOf = (error) => (error instanceof Error ? error.message : String(error));
 
 /** @param {View} view */
 export async function openPlayground(view) {
+  // The first lesson must not begin with a glimpse of everything else.
+  element('view').classList.add('loading');
   addEventListener('hashchange', () => location.reload());
   /** @type {{module: string, mutants: Mutants}} */
   const { module, mutants } = JSON.parse(element('cluster').textContent);
@@ -48,9 +44,15 @@ class Playground {
   #simulation;
   #cluster;
   #panel;
-  /** An action of the reader would change the experiment that is being run again. */
+  #clock;
   #isOpening = true;
-  /** What is wrong with the link, until the reader acts. @type {Part} */
+  /** The address stays as it came until the reader acts. */
+  #hasActed = false;
+  /** Whether the link that is being opened has actions, from which a challenge goes on. */
+  #resumes = false;
+  /** The link of the cluster on which the current story has begun. @type {string | undefined} */
+  #storyStart;
+  /** A warning that stays until the reader acts again. @type {Part} */
   #complaint;
 
   /** @param {View} view @param {Engine} engine @param {Mutants} mutants */
@@ -59,143 +61,139 @@ class Playground {
     this.#engine = engine;
     this.#simulation = new Simulation(view, engine);
     this.#cluster = new Cluster(view, this.#simulation);
-    this.#panel = new Panel(this.#cluster, [STORIES, ruleStories(this.#simulation, mutants)]);
-    this.#panel.guide.onOpen = () => this.#simulation.setTime('virtual');
-    // On a phone, only the arrows are in reach while the servers are in sight.
-    view.player.onStepBeyond = () => (this.#cluster.isStopped ? this.#step() : view.player.goToEnd());
+    this.#clock = new Clock(this.#cluster, this.#simulation);
+
+    const rules = ruleStories(this.#simulation, mutants);
+    this.#panel = new Panel(this.#cluster, [course(this.#simulation, rules), CHALLENGES, STORIES, rules]);
+    this.#panel.guide.onOpen = (story) => this.#prepare(story);
+    this.#panel.guide.onClose = async ({ kind }) => {
+      if (kind === 'lesson' || kind === 'rule') await this.#clock.startAnew(FIRST_SETUP);
+    };
+    this.#simulation.onRewind = (undone) => this.#keepFuture(undone);
     view.drawExtras = () => this.#draw();
-    element('time').addEventListener('click', (event) => this.#choose(attributeAt(event, 'data-time')));
   }
 
   /** @param {string} fragment */
   async open(fragment) {
+    show('trouble', html`${this.#trouble()}`);
     try {
-      await this.#follow(parseLink(fragment));
+      await this.#follow(parseLink(fragment || `#story=${FIRST_LESSON}`));
     } catch (error) {
       this.#complaint = html`This link cannot be opened: ${messageOf(error)}. Here is a new cluster instead.`;
-      if (!this.#engine.hasCrashed) await this.#startAnew(FIRST_SETUP);
+      if (!this.#engine.hasCrashed) await this.#clock.startAnew(FIRST_SETUP);
     }
     this.#isOpening = false;
-    // The address stays as it came until the reader acts.
-    this.#simulation.isTouched = false;
+    this.#resumes = false;
+    element('view').classList.remove('loading');
     this.#view.refresh();
-    setInterval(() => this.#tick(), TICK_MS);
+
+    for (const type of ['click', 'keydown']) {
+      document.addEventListener(
+        type,
+        () => {
+          this.#hasActed = true;
+          this.#complaint = undefined;
+        },
+        { capture: true },
+      );
+    }
+    setInterval(() => this.#updateAddress(), ADDRESS_MS);
   }
 
   /** @param {ReturnType<typeof parseLink>} link */
-  async #follow({ setup, actions, t, isStopped, story }) {
-    const isBare = actions.length === 0 && !isStopped;
-    if (isBare) await this.#startAnew(setup || FIRST_SETUP);
-    else this.#simulation.start(setup || FIRST_SETUP);
-    const firstAction = await this.#runAll(actions);
+  async #follow({ setup, actions, t, isStopped, story, step }) {
+    this.#resumes = actions.length > 0 || isStopped;
+    if (this.#resumes) this.#simulation.start(setup || FIRST_SETUP);
+    else await this.#clock.startAnew(setup || FIRST_SETUP);
+    const firstAction = await this.#simulation.runAll(actions);
+    // A link that was written by hand may end before the consequences of its last action.
+    const isCutShort = (waitOf(actions.at(-1)) ?? 0) < REST_MS;
+    if (this.#resumes && isCutShort && !isStopped && story === undefined) await this.#clock.settle();
 
-    const key = this.#cluster.eventsSince('request', 0).findLast(({ command }) => command?.key)?.command?.key;
-    if (key) this.#view.followed = { key };
-    if (isBare) show('remark', WELCOME);
-    if (isStopped) this.#simulation.setTime('stopped');
-    if (story !== undefined) this.#panel.guide.openNamed(story);
-    else if (t !== undefined) this.#view.player.seek(t);
-    else if (!isBare) this.#cluster.replay(firstAction);
-  }
-
-  /** Returns the time of the first action that is not a wait, or else 0. @param {string[]} actions */
-  async #runAll(actions) {
-    let firstAction;
-    let busySince = performance.now();
-    for (const action of actions.flatMap(inPieces)) {
-      if (waitOf(action) === undefined) firstAction ??= this.#cluster.history.end;
-      try {
-        this.#simulation.run(action);
-      } catch (error) {
-        throw new Error(`at “${action.slice(0, 40)}”, ${messageOf(error)}`);
-      }
-      if (performance.now() - busySince < BUSY_MS) continue;
-      await new Promise((resolve) => setTimeout(resolve));
-      busySince = performance.now();
+    const { guide } = this.#panel;
+    if (story !== undefined) await guide.open(story, step);
+    if (guide.allowsActions) {
+      const key = this.#cluster.eventsSince('request', 0).findLast(({ command }) => command?.key)?.command?.key;
+      if (key) this.#view.followed = { key };
+      if (isStopped) this.#simulation.setTime('stopped');
     }
-    return firstAction ?? 0;
+
+    if (t !== undefined) this.#view.player.seek(t);
+    else if (this.#resumes && story === undefined) this.#cluster.replay(firstAction);
   }
 
-  /** Starts a cluster, and runs it until it has a leader. @param {string} setup */
-  async #startAnew(setup) {
-    this.#simulation.start(setup);
-    await this.#cluster.until(() => this.#cluster.settledLeader(), ELECTION_ROUNDS);
+  /** @param {Story} story */
+  async #prepare({ kind }) {
+    if (kind === 'challenge' && !this.#resumes) {
+      await this.#clock.startAnew(FIRST_SETUP);
+      await this.#simulation.runAll(CHALLENGE_START);
+    }
+    this.#simulation.setTime('virtual');
+    this.#storyStart = this.#simulation.script?.link;
   }
 
-  #tick() {
-    const simulation = this.#simulation;
+  /** The browser's Back button leads to the future that the reader is about to replace. @param {number} undone */
+  #keepFuture(undone) {
+    const link = this.#link;
+    if (!link) return;
+    history.replaceState(null, '', `${link}&t=${this.#view.player.t}`);
+    history.pushState(null, '', link);
+    if (undone > 0)
+      this.#complaint =
+        'You acted in the past, which undid your later actions. The browser’s Back button restores them.';
+  }
+
+  #updateAddress() {
+    const { player, caption, isFrozen } = this.#view;
     if (this.#engine.hasCrashed) return this.#view.refresh();
-    if (simulation.isTouched) {
-      simulation.isTouched = false;
-      this.#complaint = undefined;
-      if (this.#link) history.replaceState(null, '', this.#link);
-      this.#view.refresh();
-    }
-    // Idle time would push the experiment out of the recording, and use up the hour that a link can hold.
-    const isWatched = !document.hidden && !this.#view.isUnattended(performance.now());
-    if (isWatched && this.#view.player.mode === 'live') simulation.idle(TICK_MS);
+    if (isFrozen) return;
+
+    const link = this.#link;
+    const isInPast = player.mode === 'paused' && player.t < this.#cluster.history.end && !caption;
+    const address = link && isInPast ? `${link}&t=${player.t}` : link;
+    if (!this.#hasActed || !address || address === location.hash) return;
+
+    // The browser's Back button leads to the previous lesson or story.
+    const storyOf = (/** @type {string} */ fragment) => new URLSearchParams(fragment.slice(1)).get('story');
+    if (location.hash && storyOf(address) === storyOf(location.hash)) history.replaceState(null, '', address);
+    else history.pushState(null, '', address);
   }
 
+  /** Absent if the experiment is too long. */
   get #link() {
-    const link = this.#simulation.script?.link;
-    return link && this.#cluster.isStopped ? `${link}&stopped=1` : link;
-  }
+    const script = this.#simulation.script?.link;
+    const experiment = script && this.#cluster.isStopped ? `${script}&stopped=1` : script;
+    const { current } = this.#panel.guide;
+    if (!current) return experiment;
 
-  /** @param {string | undefined} choice */
-  #choose(choice) {
-    if (choice === undefined) return;
-    show('remark', html``);
-    if (choice === 'toggle') this.#simulation.setTime(this.#cluster.isStopped ? 'virtual' : 'stopped');
-    else if (choice === 'step') this.#step();
-    else this.#startAnew(`seed=${Math.ceil(Math.random() * 9_999)}&servers=${choice}`);
-  }
-
-  #step() {
-    this.#simulation.setTime('stopped');
-    const arrival = this.#simulation.run('step').events.findLast((event) => event.type === 'receive');
-    const server = (/** @type {number} */ id) => chip(this.#cluster.world.server(id));
-    const remark = arrival
-      ? html`Delivered ${quoted(arrival.message.kind)} from ${server(arrival.peer)} to ${server(arrival.node)}.`
-      : 'No message has arrived within three seconds.';
-    show('remark', html`<p>${remark}</p>`);
+    const { name, kind } = current.story;
+    if (kind === 'challenge') return experiment && `${experiment}&story=${name}`;
+    const place = `story=${name}&step=${Math.max(1, current.stage.step)}`;
+    return kind ? `#${place}` : this.#storyStart && `${this.#storyStart}&${place}`;
   }
 
   #draw() {
     show('trouble', html`${this.#trouble()}`);
     if (this.#isOpening) return;
     this.#panel.draw();
-    show('time', html`${!this.#panel.guide.isOpen && drawTimeControls(this.#cluster.isStopped)}`);
+    this.#clock.draw(this.#panel.guide.allowsActions);
     element('live').hidden = !this.#view.player.isLive;
     // A saved file would explain a mutant's events as if they followed the rules.
     element('save').hidden = !this.#simulation.script;
-    element('link').hidden = !this.#link;
-    element('link', HTMLAnchorElement).href = `${this.#link ?? '#'}&t=${this.#view.player.t}`;
+
+    const link = this.#link;
+    element('link').hidden = !link;
+    element('link', HTMLAnchorElement).href = `${link ?? '#'}&t=${this.#view.player.t}`;
   }
 
   /** @returns {Part} */
   #trouble() {
+    const { recording } = this.#view;
     if (this.#engine.hasCrashed)
       return 'The simulation has crashed. That is a bug: please report it with this address.';
     if (this.#isOpening) return 'Running the experiment in the link…';
-    const isTooLong = this.#simulation.script && !this.#link;
-    if (isTooLong) return `The address no longer follows this experiment: ${LIMITS}. A new cluster gets a new link.`;
-    return this.#complaint;
+    if (!this.#link) return `The address no longer follows this experiment: ${LIMITS}. A new cluster gets a new link.`;
+    if (!recording.isShortened) return this.#complaint;
+    return `This experiment has too many events. The replay begins at ${clock(recording, recording.history.start, 0)}.`;
   }
-}
-
-/** Divides a long wait. @param {string} action */
-function inPieces(action) {
-  const ms = waitOf(action);
-  if (ms === undefined) return [action];
-  return [...Array(Math.floor(ms / PIECE_MS)).fill(`wait:${PIECE_MS}`), `wait:${ms % PIECE_MS}`];
-}
-
-/** @param {boolean} isStopped */
-function drawTimeControls(isStopped) {
-  const sizes = SIZES.map(
-    (size) => html`<button type="button" data-time="${size}" aria-label="New cluster of ${size}">${size}</button>`,
-  );
-  return html`<button type="button" data-time="toggle">${isStopped ? 'Run' : 'Stop'} the cluster</button>
-    <button type="button" data-time="step">Deliver one message</button>
-    <span class="row sizes">New cluster of ${sizes}</span>`;
 }

@@ -3,14 +3,14 @@
 
 /** @import {Event} from '#model/format' */
 /** @import {Simulation} from '#playground/simulation' */
-/** @import {Shelf} from '#stories/guide' */
+/** @import {Shelf} from '#stories/shelf' */
 /** @import {Stage} from '#stories/stage' */
 /** @import {Markup} from '#text/markup' */
 /** @import {Commentary} from '#text/narrator' */
 import { isGrant } from '#model/format';
 import { LOST_ENTRY, TWO_LEADERS, tellDamage, tellLapses } from '#playground/damage';
 import { parseLink } from '#playground/link';
-import { KEY } from '#stories/stage';
+import { nameOf } from '#stories/shelf';
 import { html } from '#text/markup';
 import { chip, quoted } from '#text/words';
 
@@ -46,7 +46,7 @@ const RULES = [
       },
       {
         until: TWO_LEADERS,
-        text: html`n2 restarts and has forgotten its vote. n3 asks again, and n2 votes a second time. Now n1 and n3 both
+        text: html`n2 restarts, now in reach of n3, and has forgotten its vote. n3 asks again, and n2 votes a second time. Now n1 and n3 both
           lead term 1. They can put different writes at the same index with the same term, and no server could see that
           the logs differ.`,
       },
@@ -75,8 +75,8 @@ const RULES = [
     chapters: [
       {
         until: 'n1 killed',
-        text: html`While n3 is down, a client sets ${quoted(KEY)} to ${A}. n1 and n2 are a majority, so ${A} is
-          committed, and the client gets its answer. Then n1 dies. Next, n3 will return without ${A}, and time out
+        text: html`While n3 is down, a client sets ${quoted('x')} to ${A}. n1 and n2 are a majority, so ${A} is
+          committed, and the client gets its answer. Then n1 dies, before n2 learns of the commit. Next, n3 will return without ${A}, and time out
           first.`,
       },
       {
@@ -95,8 +95,8 @@ const RULES = [
     startsAt: 'n1 leads term 1',
     repeatsFrom: 'n1 leads term 3',
     question: html`Is an entry safe once a majority has it? Not if it is from an earlier term. <em>The rule:</em> a leader
-      counts copies only for entries of its own term. These servers were built without the rule. This is Figure 8 of the
-      Raft paper, with three servers and one entry in each message.`,
+      counts copies only for entries of its own term. Committing one of those commits all before it. These servers were
+      built without the rule, to show Figure 8 of the Raft paper.`,
     chapters: [
       {
         until: 'n3 killed',
@@ -114,16 +114,22 @@ const RULES = [
           leader overwrites ${A}, which n1 has already applied. A committed entry is lost.`,
       },
     ],
-    answer: html`${A} is overwritten here too, but n1 never committed it, so no server applied it and nothing was
-      promised. n1 would have committed ${A} only once its own entry of term 3 was on n2. Then n2 would have refused n3.`,
+    answer: html`${A} is overwritten here too, but n1 never committed it, so nothing was promised. To commit ${A}, n1
+      needed an entry of term 3 on n2, which would then have refused n3. That is what the no-op is for: it gives each new
+      leader an entry of its own term at once.`,
   },
 ];
 
 /** @param {Simulation} simulation @param {Mutants} mutants @returns {Shelf} */
 export function ruleStories(simulation, mutants) {
   return {
-    label: 'Why each rule exists:',
-    stories: RULES.map((rule) => [rule.title, (stage) => tellRule(rule, mutants[rule.mutant], simulation, stage)]),
+    label: 'Why each rule exists',
+    stories: RULES.map((rule) => ({
+      title: rule.title,
+      name: nameOf(rule.title),
+      kind: 'rule',
+      plot: (stage) => tellRule(rule, mutants[rule.mutant], simulation, stage),
+    })),
   };
 }
 
@@ -173,7 +179,7 @@ async function playMutant(rule, events, simulation, stage) {
  */
 function begin(mark, stage) {
   const { view, history } = stage.cluster;
-  if (history.clients.length > 0) view.followed = { key: KEY };
+  if (history.clients.length > 0) view.followed = { key: stage.key };
   return mark === undefined ? history.opening : timeOf(mark, stage) - 1;
 }
 

@@ -7,11 +7,16 @@
 /** @import {Commentary} from '#text/narrator' */
 /** @import {View} from '#view' */
 import { Failure } from '#live/nodes';
-import { between } from '#model/sorted';
-import { encodeAction, encodeText, Script } from '#playground/link';
+import { isOnItsWay } from '#model/messages';
+import { between, countUntil } from '#model/sorted';
+import { encodeAction, encodeText, exactly, waitOf } from '#playground/link';
+import { ACTION_TIME, Script } from '#playground/script';
 
 /** The virtual time of a round. Nobody waits for it: the reader sees the replay. */
 const ROUND_MS = 50;
+/** A script's waits run in pieces of this virtual time, and the browser gets a turn after this much real time. */
+const PIECE_MS = 1_000;
+const BUSY_MS = 100;
 /** These actions are requests to a server, which may refuse them. */
 const REQUESTS = new Set(['remove', 'transfer', 'snapshot']);
 
@@ -21,8 +26,9 @@ export class Simulation {
   time = 'virtual';
   /** Absent while the page shows a recording instead. @type {Script | undefined} */
   script;
-  /** Whether more than idle time has been added to the script. The page resets it. */
-  isTouched = false;
+  key = 'x';
+  /** Called before the future is replaced by another. @type {(undone: number) => void} with the number of its actions */
+  onRewind = () => {};
   #view;
   #engine;
   /** @type {Report | undefined} */
@@ -48,9 +54,28 @@ export class Simulation {
   start(setup, commentary) {
     const report = this.#engine.call('start', setup);
     this.#clear(commentary);
-    this.script = new Script(setup);
+    this.script = new Script(setup, report.now);
     this.#take(report);
     this.setTime('virtual');
+  }
+
+  /** Runs the script again, up to a time. @param {number} t */
+  async rewind(t) {
+    const { script, time } = this;
+    const { followed, remark, recording } = this.#view;
+    if (!script) return;
+
+    // The times of events are rounded down, so one that is shown may lie up to a microsecond later.
+    const { events } = recording.history;
+    const latest = events[countUntil(events, t) - 1]?.t ?? -1;
+    const actions = script.upTo(Math.max(Math.floor(t), latest + 1));
+    const count = (/** @type {string[]} */ all) => all.filter((action) => !/^(wait|step)/.test(action)).length;
+    this.onRewind(count(script.upTo(Infinity)) - count(actions));
+
+    this.start(script.setup);
+    await this.runAll(actions);
+    this.setTime(time);
+    Object.assign(this.#view, { followed, remark });
   }
 
   /** Shows a recording until the next start. @param {Event[]} events @param {Commentary} commentary */
@@ -66,16 +91,13 @@ export class Simulation {
   #clear(commentary) {
     // Every request is the reader's own, and hardly any virtual time may lie between two.
     this.#view.recording.clear({ commentary, tellsEveryRequest: true });
-    Object.assign(this.#view, { picked: '', followed: undefined, undelivered: undefined });
-    for (const [request, answer] of this.#clients)
-      answer({ request, value: null, error: 'its cluster was replaced', maybe_applied: false });
+    Object.assign(this.#view, { picked: '', followed: undefined, undelivered: undefined, remark: undefined });
     this.#clients.clear();
   }
 
   /** @param {'virtual' | 'stopped'} time */
   setTime(time) {
     this.time = time;
-    this.isTouched = true;
     this.#view.player.isLive = time !== 'stopped';
     this.#view.player.goToEnd();
     this.#showPresent();
@@ -83,21 +105,56 @@ export class Simulation {
 
   /** Executes an action as a link has it. @param {string} action */
   run(action) {
-    this.isTouched = true;
-    return this.#execute(action);
-  }
-
-  /** Lets time pass while the reader only watches. @param {number} ms */
-  idle(ms) {
-    this.#execute(`wait:${ms}`);
-  }
-
-  /** @param {string} action */
-  #execute(action) {
+    const lost = action.startsWith('lose:') && this.#lostBy(action);
     const report = this.#engine.call('act', action);
-    this.script?.push(action);
+    if (lost) {
+      const { t: sent, from: node, to: peer, body: message } = lost;
+      const t = report.now - ACTION_TIME;
+      report.events.push({ t, node, type: 'lost', peer, message, reason: 'it was dropped', sent });
+    }
+
+    this.script?.push(action, report.now);
     this.#take(report);
     return report;
+  }
+
+  /** @param {string} action such as `lose:Heartbeat:1to2:30000` */
+  #lostBy(action) {
+    const { messages, end } = this.#view.recording.history;
+    const sent = Number(action.split(':').at(-1));
+    const message = between(messages, sent - 1, sent).find(
+      (one) =>
+        isOnItsWay(one, end) &&
+        action === encodeAction({ do: 'lose', message: one.body.kind, link: [one.from, one.to], sent }),
+    );
+    if (!message) throw Failure.unsent('that message is not on its way');
+    return message;
+  }
+
+  /** Returns the time of the first action that is not a wait, or else 0. @param {string[]} actions */
+  async runAll(actions) {
+    let firstAction;
+    let busySince = performance.now();
+    for (const action of actions.flatMap(inPieces)) {
+      if (waitOf(action) === undefined) firstAction ??= this.#report?.now;
+      try {
+        this.run(action);
+      } catch (error) {
+        throw new Error(`at “${action.slice(0, 40)}”, ${error instanceof Error && error.message}`);
+      }
+      if (performance.now() - busySince < BUSY_MS) continue;
+
+      this.#view.isFrozen = true;
+      await new Promise((resolve) => setTimeout(resolve));
+      this.#view.isFrozen = false;
+      busySince = performance.now();
+    }
+    return firstAction ?? 0;
+  }
+
+  /** Lets time pass, unless the cluster is stopped or a recording is shown. @param {number} ms */
+  idle(ms) {
+    if (this.script && this.time !== 'stopped') this.run(`wait:${ms}`);
   }
 
   /** @param {Report} report */
@@ -129,7 +186,9 @@ export class Simulation {
     const found = this.#report?.in_flight.flatMap(([from, to, sent]) =>
       between(messages, sent - 1, sent).filter((one) => one.from === from && one.to === to),
     );
-    return [...new Set(found)].filter(({ received }) => received === undefined).sort((a, b) => a.t - b.t);
+    return [...new Set(found)]
+      .filter(({ received, dropped }) => (received ?? dropped) === undefined)
+      .sort((a, b) => a.t - b.t);
   }
 
   /** Each action has already put its events into the recording. */
@@ -170,4 +229,11 @@ export class Simulation {
     if (error !== null) throw new Failure(error, undefined, maybe_applied);
     return value;
   }
+}
+
+/** Divides a long wait. @param {string} action */
+function inPieces(action) {
+  const ms = waitOf(action);
+  if (ms === undefined) return [action];
+  return [...Array(Math.floor(ms / PIECE_MS)).fill(`wait:${PIECE_MS}`), `wait:${exactly(ms % PIECE_MS)}`];
 }

@@ -2,7 +2,7 @@
 
 /** @import {Cluster} from '#live/cluster' */
 /** @import {Stage} from '#stories/stage' */
-import { linksBetween } from '#live/control';
+import { linksWithin } from '#live/control';
 import { MILLISECOND } from '#model/format';
 import { majorityOf } from '#model/world';
 import { html, listed } from '#text/markup';
@@ -12,14 +12,16 @@ import { duration } from '#text/words';
 export async function election(stage) {
   const { cluster } = stage;
   const { voters } = cluster.world.members();
+  const { min, max } = cluster.view.recording.timing;
   await stage.ask(
-    html`Only the leader appends to the log. If it dies, the others elect a new one in a new <em>term</em>: a candidate
-      needs the votes of a majority, ${majorityOf(voters)} of ${voters.length}. Kill the leader’s process, and watch.`,
+    html`Each heartbeat of the leader resets a follower’s <em>election timer</em>, the arc, to a random time from
+      ${duration(min)} to ${duration(max)}. If the leader dies, nobody is told. The first follower to time out starts a new
+      <em>term</em>, and needs the votes of a majority, ${majorityOf(voters)} of ${voters.length}.`,
     'Kill the leader',
   );
   const old = await stage.restore();
   const from = await cluster.now();
-  await stage.act({ do: 'kill', id: old.id });
+  await stage.crash(old);
   const leader = await stage.leader(({ id, term }) => term > old.term && id !== old.id);
   const killed = await stage.expect('the kill', () => cluster.eventsSince('fault', from).at(0));
   const won = cluster.eventsSince('role', killed.t).findLast(({ role }) => role === 'leader');
@@ -29,7 +31,7 @@ export async function election(stage) {
   await stage.ask(
     html`${stage.chip(leader.id)} won term ${leader.term}${won && `, ${duration(won.t - killed.t)} after the kill`}.
       ${hasRedis && redis}
-      Below is what the servers recorded, in slow motion. When you have seen it, restart ${stage.chip(old.id)}. Will it
+      The replay shows what the servers recorded, in slow motion. When you have seen it, restart ${stage.chip(old.id)}. Will it
       lead again?`,
     `Restart n${old.id}`,
   );
@@ -55,9 +57,9 @@ export async function splitVote(stage) {
   );
   const { split, old, from } = await stage.attempt('one candidate was far enough ahead to win', async (old, from) => {
     const followers = old.members.voters.filter((id) => id !== old.id);
-    const links = followers.flatMap((id, i) => linksBetween([id], followers.slice(i + 1)));
+    const links = linksWithin(followers);
     await stage.act({ do: 'delay', ms, links });
-    await stage.act({ do: 'kill', id: old.id });
+    await stage.crash(old);
     const hasEnded = () =>
       cluster
         .eventsSince('role', from)
@@ -65,7 +67,7 @@ export async function splitVote(stage) {
     // On a slow machine the delay can make every pre-vote time out, so this does not wait for long.
     const deadline = from + 8 * cluster.view.recording.timing.max;
     await stage.expect('an election', () => hasEnded() || cluster.history.end > deadline);
-    await stage.act({ do: 'heal' });
+    await stage.act({ do: 'heal', links });
     await stage.leader(({ id }) => id !== old.id);
     const split = splitSince(cluster, from);
     return split && { split, old, from };
@@ -75,7 +77,7 @@ export async function splitVote(stage) {
   await stage.ask(
     html`${listed(split.candidates.map((id) => stage.chip(id)))} were candidates at once in term ${split.term}, and none
       won it. Each then waited for a <em>random</em> time, so one got ahead: ${stage.chip(leader.id)} leads term
-      ${leader.term}. Below is the replay.`,
+      ${leader.term}.`,
     `Restart n${old.id}`,
   );
   await stage.restore();

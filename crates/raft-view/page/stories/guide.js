@@ -1,48 +1,28 @@
-// The list of stories, and the panel in which one is told. Stories need the fault controls.
+// The menu of stories, and the panel in which one is told. Stories need the fault controls.
 
 /** @import {Cluster} from '#live/cluster' */
+/** @import {Plot, Shelf, Story} from '#stories/shelf' */
 /** @import {Markup} from '#text/markup' */
-import { attributeAt, element, show } from '#draw/dom';
-import { election, splitVote } from '#stories/elections';
-import { newMember } from '#stories/membership';
-import { minority, repair } from '#stories/partitions';
+import { attributeAt, element, isRepeated, show } from '#draw/dom';
 import { Stage } from '#stories/stage';
-import { firstWrite } from '#stories/write';
 import { html } from '#text/markup';
 
-/** @typedef {(stage: Stage) => Promise<Markup>} Plot returns the story's conclusion */
-/** @typedef {{label: string, stories: [title: string, plot: Plot][]}} Shelf stories that are listed together */
+/** @typedef {{story: Story, stage: Stage, outcome?: 'done' | 'failed'}} Telling */
 
-/** Each leaves the cluster healthy. @type {Shelf} */
-export const STORIES = {
-  label: 'Stories:',
-  stories: [
-    ['A write', whenHealthy(firstWrite)],
-    ['An election', whenHealthy(election)],
-    ['A split vote', whenHealthy(splitVote)],
-    ['A minority refuses', whenHealthy(minority)],
-    ['A log is repaired', whenHealthy(repair)],
-    ['A member is added', whenHealthy(newMember)],
-  ],
-};
-
-/** @param {Plot} plot @returns {Plot} */
-function whenHealthy(plot) {
-  return async (stage) => {
-    const { members } = await stage.restore();
-    if (members.voters.length < 3) throw new Error('it needs a cluster of at least three servers');
-    return plot(stage);
-  };
-}
+/** @type {(choice: string, title: string) => Markup} */
+const minorButton = (choice, title) =>
+  html`<button type="button" class="link soft" data-story="${choice}">${title}</button>`;
 
 export class Guide {
-  /** Called before a story begins. */
-  onOpen = () => {};
+  /** Called before a story begins. @type {(story: Story) => Promise<void>} */
+  onOpen = async () => {};
+  /** Called after a story has cleaned up. @type {(story: Story) => Promise<void>} */
+  onClose = async () => {};
+  /** @type {Telling | undefined} */
+  current;
   #cluster;
   #shelves;
   #stories;
-  /** @type {{index: number, stage: Stage, outcome?: 'done' | 'failed'} | undefined} */
-  #current;
   /** Resolves when the last story has cleaned up. */
   #previous = Promise.resolve();
 
@@ -52,81 +32,146 @@ export class Guide {
     this.#shelves = shelves;
     this.#stories = shelves.flatMap(({ stories }) => stories);
     for (const id of ['stories', 'story']) {
-      element(id).addEventListener('click', (event) => {
-        const choice = attributeAt(event, 'data-story');
-        if (choice === 'proceed') this.#current?.stage.prompt.proceed?.();
-        else if (choice === 'close') this.#close();
-        else if (choice !== undefined) this.#open(Number(choice));
-      });
+      element(id).addEventListener(
+        'click',
+        (event) => isRepeated(event) || this.#choose(attributeAt(event, 'data-story')),
+      );
     }
-  }
-
-  get isOpen() {
-    return this.#current !== undefined;
-  }
-
-  draw() {
-    const current = this.#current;
-    const shelves = this.#shelves.map((shelf) => this.#drawShelf(shelf));
-    show('stories', html`${this.#cluster.backend.status && shelves}`);
-    element('story').hidden = !current;
-    if (!current) return;
-    const { index, stage, outcome } = current;
-    const next = outcome === 'done' ? index + 1 : index;
-    const [choice, title] = outcome
-      ? [next, next in this.#stories && (outcome === 'done' ? `Next: ${this.#stories[next][0]}` : 'Start again')]
-      : ['proceed', stage.prompt.button ?? 'Running…'];
-    const isWaiting = !outcome && !stage.prompt.button;
-    element('story').dataset.state = outcome ?? (isWaiting ? 'running' : 'asking');
-    const button = html`<button type="button" class="${!isWaiting && 'primary'}" data-story="${choice}"
-      aria-disabled="${String(isWaiting)}">${title}</button>`;
-    const close = html`<button type="button" class="link soft" data-story="close">Close</button>`;
-    show('story', html`<p>${stage.prompt.text}</p><div class="row">${title && button}${close}</div>`);
-  }
-
-  /** @param {Shelf} shelf */
-  #drawShelf({ label, stories }) {
-    const buttons = stories.map((story) => {
-      const index = this.#stories.indexOf(story);
-      const isCurrent = String(index === this.#current?.index);
-      return html`<button type="button" data-story="${index}" aria-current="${isCurrent}">${story[0]}</button>`;
+    document.addEventListener('keydown', ({ key, altKey, metaKey, repeat }) => {
+      if (!this.current?.stage.lesson || altKey || metaKey || repeat) return;
+      const selector = new Map([
+        ['ArrowRight', '.primary'],
+        ['ArrowLeft', '[data-story=back]'],
+      ]).get(key);
+      if (selector) this.#choose(element('story').querySelector(selector)?.getAttribute('data-story') ?? undefined);
     });
-    return html`<div class="shelf"><span>${label}</span>${buttons}</div>`;
   }
 
-  /** Opens the story that a link names, such as `a-split-vote`. @param {string} name */
-  openNamed(name) {
-    const names = this.#stories.map(([title]) => title.toLowerCase().replaceAll(' ', '-'));
-    if (!names.includes(name)) throw new Error(`there is no such story; the stories are ${names.join(', ')}`);
-    this.#open(names.indexOf(name));
+  /** A fault or a write from elsewhere would spoil a story, but a challenge asks for them. */
+  get allowsActions() {
+    return !this.current || (this.current.story.kind === 'challenge' && !this.current.outcome);
+  }
+
+  /** @param {string | undefined} choice */
+  #choose(choice) {
+    const { current } = this;
+    if (choice === 'proceed') current?.stage.prompt.proceed?.();
+    else if (choice === 'close') this.#close();
+    else if (choice === 'again' && current) this.open(current.story.name, current.stage.step);
+    else if (choice === 'back' && current) this.#goBack(current);
+    else if (choice !== undefined) this.open(choice);
+  }
+
+  /** @param {Telling} telling of a lesson */
+  #goBack({ story, stage }) {
+    if (stage.step > 1) this.open(story.name, stage.step - 1);
+    else this.open(this.#stories[this.#stories.indexOf(story) - 1].name, Infinity);
+  }
+
+  /** Resolves when the story has reached a step, or its end. @param {string} name such as `a-split-vote` */
+  open(name, step = 1) {
+    const story = this.#stories.find((one) => one.name === name);
+    if (!story)
+      throw new Error(`there is no such story; the stories are ${this.#stories.map((one) => one.name).join(', ')}`);
+
+    this.#close();
+    /** @type {Telling} */
+    const current = { story, stage: new Stage(this.#cluster, step) };
+    this.current = current;
+    this.#cluster.view.player.isNarrated = story.kind !== 'lesson';
+
+    const waits = new Promise((resolve) => {
+      current.stage.onWait = () => resolve(undefined);
+    });
+    this.#previous = this.#previous.then(async () => {
+      await this.onOpen(story);
+      current.outcome = await tell(story.plot, current.stage);
+      this.#cluster.view.refresh();
+    });
+    return Promise.race([waits, this.#previous]);
   }
 
   #close() {
-    this.#current?.stage.leave();
-    this.#current = undefined;
-    this.#cluster.view.followed = undefined;
-    this.#cluster.view.player.goToEnd();
+    const { current } = this;
+    const { view } = this.#cluster;
+    this.current = undefined;
+    view.pick('');
+    view.followed = undefined;
+    view.player.isNarrated = true;
+    view.player.goToEnd();
+    if (!current) return;
+
+    current.stage.leave();
+    this.#previous = this.#previous.then(() => this.onClose(current.story));
   }
 
-  /** @param {number} index */
-  #open(index) {
-    this.#close();
-    this.onOpen();
-    const current = { index, stage: new Stage(this.#cluster) };
-    this.#current = current;
-    this.#cluster.view.picked = '';
-    show('remark', html``);
-    this.#previous = this.#previous.then(async () => {
-      Object.assign(current, { outcome: await tell(this.#stories[index][1], current.stage) });
-      this.#cluster.view.refresh();
-    });
+  draw() {
+    const { current } = this;
+    show('stories', html`${this.#cluster.backend.status && this.#drawMenu()}`);
+    this.#drawLesson();
+    element('story').hidden = !current;
+    if (!current) return;
+
+    const { stage, outcome } = current;
+    if (stage.prompt.isOver?.()) stage.prompt.proceed?.();
+    element('story').dataset.state = outcome ?? (stage.prompt.proceed ? 'asking' : 'running');
+
+    const isFirst = current.story === this.#stories[0] && stage.step === 1;
+    const others = stage.lesson
+      ? !isFirst && [minorButton('back', 'Back'), minorButton('again', 'Play again')]
+      : minorButton('close', 'Close');
+    const text = !stage.lesson && stage.prompt.text;
+    show('story', html`<p>${text}</p><div class="row">${this.#drawMainButton(current)}${others}</div>`);
+  }
+
+  /** A lesson has the page to itself, and shows only what it has explained. */
+  #drawLesson() {
+    const { story, stage } = this.current ?? {};
+    const lesson = stage?.lesson;
+    this.#cluster.view.caption = lesson && { text: stage.prompt.text, section: lesson.section };
+    element('view').classList.toggle('course', lesson !== undefined);
+    element('view').dataset.hides = lesson?.hidden.join(' ') ?? '';
+
+    const lessons = this.#stories.filter(({ kind }) => kind === 'lesson');
+    show(
+      'lesson',
+      html`${lesson && story && `Lesson ${lessons.indexOf(story) + 1} of ${lessons.length}: ${story.title}`}`,
+    );
+  }
+
+  /** @param {Telling} telling */
+  #drawMainButton({ story, stage: { prompt }, outcome }) {
+    /** @type {(choice: string, title: string) => Markup} */
+    const button = (choice, title) =>
+      html`<button type="button" class="primary" data-story="${choice}">${title}</button>`;
+    const next = this.#stories[this.#stories.indexOf(story) + 1];
+    if (outcome === 'done' && story.kind === 'challenge' && next?.kind !== 'challenge')
+      return button('close', 'Free play');
+    if (outcome === 'done') return next && button(next.name, `Next: ${next.title}`);
+    if (outcome === 'failed') return button(story.name, 'Start again');
+    if (!prompt.proceed) return html`<button type="button" aria-disabled="true">Running…</button>`;
+    return prompt.button && button('proceed', prompt.button);
+  }
+
+  #drawMenu() {
+    const item = (
+      /** @type {Story} */ story,
+    ) => html`<button type="button" data-story="${story.name}" popovertarget="menu"
+      popovertargetaction="hide" aria-current="${String(story === this.current?.story)}">${story.title}</button>`;
+    const shelves = this.#shelves.map(
+      ({ label, stories }) =>
+        html`<div class="shelf" role="group" aria-label="${label}"><h2>${label}</h2>${stories.map(item)}</div>`,
+    );
+    const title = this.#shelves.length > 1 ? 'Contents' : this.#shelves[0].label;
+    return html`<button type="button" class="link" popovertarget="menu">${title}</button>
+      <div id="menu" popover>${shelves}</div>${this.current?.stage.lesson && minorButton('close', 'Free play')}`;
   }
 }
 
 /** @param {Plot} story @param {Stage} stage */
 async function tell(story, stage) {
   try {
-    stage.say(await story(stage));
+    stage.advance(await story(stage));
     return 'done';
   } catch (error) {
     const isHealed = await stage.endFaults().then(

@@ -27,7 +27,7 @@ export async function newMember(stage) {
   await stage.ask(
     html`${stage.chip(id)} joined as a learner and copied the log. Then ${entry} made the
       configuration joint, and the next entry ended that. A majority is now ${majorityOf(members.voters)} of
-      ${members.voters.length}. Below is the replay. A removal takes the same two steps.`,
+      ${members.voters.length}. A removal takes the same two steps.`,
     `Remove n${id} again`,
   );
   const removal = await cluster.now();

@@ -6,7 +6,6 @@ import { linksBetween } from '#live/control';
 import { firstConflict, lastIndex, runAt } from '#model/log';
 import { between } from '#model/sorted';
 import { majorityOf } from '#model/world';
-import { KEY } from '#stories/stage';
 import { html, listed } from '#text/markup';
 import { quoted, struckTile, tile } from '#text/words';
 
@@ -25,11 +24,11 @@ export async function minority(stage) {
   const needed = `${majorityOf(voters)} of ${voters.length}`;
   await stage.ask(
     html`A write counts only once a <em>majority</em> has it on disk: ${needed} servers. Any two majorities share a
-      server, so every later leader finds it. This sets ${quoted(KEY)} to ${quoted('A')}, and then splits the network,
+      server, so every later leader finds it. This sets ${quoted(stage.key)} to ${quoted('A')}, and then splits the network,
       with the leader on the smaller side.`,
     'Split the network',
   );
-  await stage.write((await stage.restore()).id, KEY, 'A');
+  await stage.write((await stage.restore()).id, stage.key, 'A');
   const old = await stage.restore();
   const few = minorityWith(old);
   const cut = await cluster.now();
@@ -37,27 +36,27 @@ export async function minority(stage) {
   const leader = await stage.leader(({ id }) => !few.includes(id) && cluster.world.server(old.id).leader === undefined);
   cluster.replay(cut);
   await stage.ask(
-    html`The larger side elected ${stage.chip(leader.id)}, and ${stage.chip(old.id)} stepped down; the replay is below.
-      ${stage.chip(old.id)} still runs, and clients still reach it. What if one asks it to set ${quoted(KEY)} to
+    html`The larger side elected ${stage.chip(leader.id)}, and ${stage.chip(old.id)} stepped down.
+      ${stage.chip(old.id)} still runs, and clients still reach it. What if one asks it to set ${quoted(stage.key)} to
       ${quoted('B')}?`,
     `Write B through n${old.id}`,
   );
 
   const asked = await cluster.now();
-  const failure = await cluster.write(old.id, KEY, 'B', FUTILE_MS);
+  const failure = await cluster.write(old.id, stage.key, 'B', FUTILE_MS);
   if (!failure) throw new Error(`n${old.id} accepted the write; the links were healed from elsewhere`);
   await cluster.now();
   cluster.replay(asked);
   const reach = few.length > 1 ? `only ${few.length} of ${voters.length} servers` : 'no other server';
   await stage.ask(
     html`It refused. ${stage.chip(old.id)} reaches ${reach}, and cannot tell whether the others are dead or carry on
-      without it. If both sides accepted writes, ${quoted(KEY)} would have two values, and one would be lost. Only one
+      without it. If both sides accepted writes, ${quoted(stage.key)} would have two values, and one would be lost. Only one
       side can have a majority, so only that side may write.`,
     `Write C through n${leader.id}`,
   );
 
   const accepted = await cluster.now();
-  await stage.write(leader.id, KEY, 'C');
+  await stage.write(leader.id, stage.key, 'C');
   await stage.agreement();
   cluster.replay(accepted);
   await stage.ask(
@@ -68,11 +67,11 @@ export async function minority(stage) {
 
   const healed = await cluster.now();
   await stage.restore();
-  const value = await stage.read(old.id, KEY);
-  if (value !== 'C') throw new Error(`another client has changed “${KEY}”`);
+  const value = await stage.read(old.id, stage.key);
+  if (value !== 'C') throw new Error(`another client has changed “${stage.key}”`);
   await cluster.now();
   const appended = cluster.eventsSince('append', asked).flatMap(({ entries }) => entries);
-  if (appended.some(({ command }) => command?.key === KEY && command.value === 'B'))
+  if (appended.some(({ command }) => command?.key === stage.key && command.value === 'B'))
     throw new Error('a server has appended B');
   cluster.replay(healed);
   return html`${stage.chip(old.id)} has caught up, and a read through it returns ${quoted(value)}. Both acknowledged
@@ -85,15 +84,15 @@ export async function repair(stage) {
   const { cluster } = stage;
   await stage.followKey();
   await stage.ask(
-    html`A leader that is cut off does not know it at first, and still appends what clients send. This cuts the leader
-      off, and at once asks it to set ${quoted(KEY)} to ${quoted('D')}.`,
+    html`A leader that is cut off does not know it at first, and still appends what clients send. Let us cut the
+      leader off, and at once ask it to set ${quoted(stage.key)} to ${quoted('D')}.`,
     'Cut off and write',
   );
   const { old, stray, from } = await stage.attempt(
     'the leader stepped down before the write reached it',
     async (leader, from) => {
       await stage.act({ do: 'cut', links: linksBetween([leader.id], leader.members.voters) });
-      const failure = await cluster.write(leader.id, KEY, 'D', FUTILE_MS);
+      const failure = await cluster.write(leader.id, stage.key, 'D', FUTILE_MS);
       const next = await stage.leader(
         ({ id }) => id !== leader.id && cluster.world.server(leader.id).role !== 'leader',
       );
@@ -105,19 +104,20 @@ export async function repair(stage) {
   const leader = await stage.leader();
   cluster.replay(from);
   await stage.ask(
-    html`${stage.chip(old.id)} appended ${tile(stray, cluster.world)} but could not commit it, and its client got no
-      success. Meanwhile ${stage.chip(leader.id)} was elected, and put another entry at index ${stray.index}: the logs
-      conflict. Below is the replay.`,
-    `Write through n${leader.id}`,
+    html`${stage.chip(old.id)} appended ${tile(stray, cluster.world)} but could not commit it. Its client got an
+      error. Meanwhile ${stage.chip(leader.id)} was elected, and put another entry at index ${stray.index}: the logs conflict.
+      <small>As an addition to the paper’s Raft, a leader steps down if it no longer hears a majority.</small>`,
+    `Write E through n${leader.id}`,
   );
 
   const written = await cluster.now();
-  await stage.write(leader.id, KEY, 'E');
+  await stage.write(leader.id, stage.key, 'E');
   await stage.agreement();
   cluster.replay(written);
   await stage.ask(
     html`The majority has committed ${quoted('E')}. Compare the logs at index ${stray.index}: the same index, but
-      different terms. That is how a leader will detect the conflict.`,
+      different terms. Each AppendEntries names the index and term of the entry before it, and a follower that lacks that
+      entry rejects it.`,
     'Heal the network',
   );
 
@@ -133,9 +133,8 @@ export async function repair(stage) {
   if (conflict) {
     cluster.replayAndHold(healed, conflict.t);
     await stage.ask(
-      html`The leader finds the last entry on which its log and that of ${stage.chip(old.id)} agree, and sends what
-        follows. The replay stops just before the repair, with ${struckTile(stray)} struck out. Its cell was never
-        filled: it was never committed, and no server has applied ${quoted('D')}.`,
+      html`After each rejection, the leader tries further back, until its log and that of ${stage.chip(old.id)} agree. It
+        sends what follows. So ${struckTile(stray)} is struck out. It was never committed, and no server has applied ${quoted('D')}.`,
       'Replace the entry',
     );
   }

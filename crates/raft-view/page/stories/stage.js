@@ -4,14 +4,13 @@
 /** @import {Action} from '#live/control' */
 /** @import {Server} from '#model/world' */
 /** @import {Markup} from '#text/markup' */
-import { hasLinkFaults } from '#live/control';
+/** @import {Section} from '#text/sources' */
+import { hasLinkFaults, linksBetween } from '#live/control';
 import { html } from '#text/markup';
 import { chip } from '#text/words';
 
-/** @typedef {{text: Markup, button?: string, proceed?: () => void}} Prompt */
-
-/** The only key that the stories write. */
-export const KEY = 'story';
+/** @typedef {{text: Markup, button?: string, proceed?: () => void, isOver?: () => boolean}} Prompt */
+/** @typedef {{section: Section, hidden: string[]}} Lesson `hidden` names the parts of the picture that are not explained yet */
 
 /** About a minute. Only a cluster in real trouble takes that long. */
 const PATIENCE_ROUNDS = 240;
@@ -21,11 +20,20 @@ const MAX_ATTEMPTS = 30;
 export class Stage {
   /** @type {Prompt} */
   prompt = { text: html`Preparing the cluster…` };
+  /** Counts the texts that the story has shown. */
+  step = 0;
+  /** Present if the story is told as a part of the course. @type {Lesson | undefined} */
+  lesson;
+  /** Called whenever the story waits for the reader. */
+  onWait = () => {};
   #isLeft = false;
+  #firstStep;
 
-  /** @param {Cluster} cluster */
-  constructor(cluster) {
+  /** @param {Cluster} cluster @param {number} firstStep the steps before it do not wait for the reader */
+  constructor(cluster, firstStep) {
     this.cluster = cluster;
+    this.key = cluster.backend.key;
+    this.#firstStep = firstStep;
   }
 
   /** Makes the story's next step throw. */
@@ -49,16 +57,39 @@ export class Stage {
     this.cluster.view.refresh();
   }
 
-  /** Waits until the reader presses the button. @param {Markup} text @param {string} button */
+  /** Shows the text of the next step. @param {Markup} text */
+  advance(text) {
+    this.step++;
+    this.cluster.rest();
+    this.say(text);
+  }
+
+  /** Shows the next step, and waits until the reader presses the button. @param {Markup} text @param {string} button */
   async ask(text, button) {
     this.#checkPresence();
+    this.advance(text);
+    if (this.step >= this.#firstStep) await this.wait({ text, button });
+    this.cluster.view.picked = '';
+    this.cluster.view.player.goToEnd();
+  }
+
+  /** Waits for the button of a prompt, or until it is over. @param {Prompt} prompt */
+  async wait(prompt) {
+    this.#checkPresence();
     await new Promise((resolve) => {
-      this.prompt = { text, button, proceed: () => resolve(undefined) };
+      this.prompt = { ...prompt, proceed: () => resolve(undefined) };
       this.cluster.view.refresh();
+      this.onWait();
     });
     this.#checkPresence();
-    this.say(text);
-    this.cluster.view.player.goToEnd();
+    this.say(prompt.text);
+  }
+
+  /** Kills a server in silence. A real one is cut off first, or its host would refuse connections. @param {Server} server */
+  async crash({ id, members }) {
+    if (this.cluster.backend.time !== 'real') return this.act({ do: 'crash', id });
+    await this.act({ do: 'cut', links: linksBetween([id], members.voters) });
+    return this.act({ do: 'kill', id });
   }
 
   /** @param {Action} action */
@@ -127,9 +158,13 @@ export class Stage {
   /** Has the page draw the client and each server's value of the stories' key. Returns the leader. */
   async followKey() {
     // The key may have been written before the entries that the page has.
-    const value = await this.read((await this.leader()).id, KEY);
+    const value = await this.read((await this.leader()).id, this.key);
     const leader = await this.leader();
-    this.cluster.view.followed = { key: KEY, known: { index: leader.commit, value } };
+    this.cluster.view.followed = {
+      key: this.key,
+      known: { index: leader.commit, value },
+      since: this.cluster.history.end,
+    };
     return leader;
   }
 

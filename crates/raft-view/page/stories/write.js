@@ -6,7 +6,6 @@
 /** @import {Stage} from '#stories/stage' */
 import { MILLISECOND } from '#model/format';
 import { majorityOf } from '#model/world';
-import { KEY } from '#stories/stage';
 import { html, listed } from '#text/markup';
 import { quoted } from '#text/words';
 
@@ -18,19 +17,19 @@ export async function firstWrite(stage) {
   const needed = `${majorityOf(members.voters)} of ${count}`;
   await stage.ask(
     html`Each circle is a server with its own copy of the data, so that the data outlives any one of them. The tag in it
-      shows what it has for the key ${quoted(KEY)}. To keep the copies equal, one server, the <em>leader</em>
+      shows what it has for the key ${quoted(stage.key)}. To keep the copies equal, one server, the <em>leader</em>
       ${stage.chip(id)}, puts all changes in order, and the <em>followers</em> copy that order. The client in the middle
-      is about to set ${quoted(KEY)} to ${quoted('A')}.`,
+      is about to set ${quoted(stage.key)} to ${quoted('A')}.`,
     'Write A',
   );
 
   const leader = await stage.restore();
   const from = await cluster.now();
-  await stage.write(leader.id, KEY, 'A');
+  await stage.write(leader.id, stage.key, 'A');
   await stage.agreement();
   cluster.replay(from);
   await stage.ask(
-    html`That took milliseconds; below it is in slow motion. The leader adds the change to its <em>log</em>, the
+    html`That took milliseconds; the replay shows it in slow motion. The leader adds the change to its <em>log</em>, the
       numbered row of cells, and sends it to the followers. Once a <em>majority</em>, ${needed} servers, has it on disk,
       it is <em>committed</em>, and only then does the value change and the client get its answer. Why wait? Let us slow
       the followers down and look.`,
@@ -79,12 +78,12 @@ async function slowWrite(stage, { id, term, members: { voters } }) {
   // The delay must stay well below an election timeout.
   const ms = Math.round((0.25 * cluster.view.recording.timing.min) / MILLISECOND);
   // An attempt that has failed may have written B.
-  if ((await stage.read(id, KEY)) !== 'A') await stage.write(id, KEY, 'A');
+  if ((await stage.read(id, stage.key)) !== 'A') await stage.write(id, stage.key, 'A');
   await stage.agreement();
   for (const follower of paused) await stage.act({ do: 'pause', id: follower });
   await stage.act({ do: 'delay', ms, links: voters.flatMap((other) => (other === id ? [] : [[id, other]])) });
   const from = await cluster.now();
-  await stage.write(id, KEY, 'B');
+  await stage.write(id, stage.key, 'B');
   await stage.agreement();
   const times = timesOfWrite(cluster, id, from);
   return times && cluster.world.leader()?.term === term ? { leader: id, paused, ...times } : undefined;
@@ -97,9 +96,10 @@ async function slowWrite(stage, { id, term, members: { voters } }) {
  * @param {number} from
  */
 function timesOfWrite(cluster, leader, from) {
+  const { key } = cluster.backend;
   // Only root sees keys.
   const isOurs = (/** @type {{command?: Command}} */ { command }) =>
-    command?.operation === 'set' && (command.key ?? KEY) === KEY;
+    command?.operation === 'set' && (command.key ?? key) === key;
   const request = cluster.eventsSince('request', from).find(isOurs);
   const [own, copy] = cluster.eventsSince('append', from).filter(({ entries }) => entries.some(isOurs));
   if (!request || own?.node !== leader || !copy) return undefined;

@@ -31,7 +31,10 @@ export const REDIS_BEGIN_PURPOSE =
 
 /** The entries that the cluster appends for its own sake. */
 const CHORES = new Map([
-  ['no-op', 'the no-op that a new leader appends: committing it commits all earlier entries'],
+  [
+    'no-op',
+    'the no-op that a new leader appends, an addition to basic Raft: committing it commits all earlier entries',
+  ],
   ['compact', 'it discards old versions of keys, at the same point on every server. Current values and the log stay'],
   ['expire', 'it ends the leases whose time has run out, and deletes their keys, at the same point on every server'],
   ['quota', 'it sets how much data the cluster accepts, so that all servers refuse the same writes'],
@@ -110,7 +113,7 @@ export function shorthand({ operation, key, value, other_keys }) {
 }
 
 /** @param {string} text @param {number} limit in characters */
-function shortened(text, limit) {
+export function shortened(text, limit) {
   const characters = [...text];
   return characters.length > limit ? `${characters.slice(0, limit - 1).join('')}…` : text;
 }

@@ -1,29 +1,38 @@
 // The sentences about elections: role changes and votes.
 
 /** @import {EventOf} from '#model/format' */
+/** @import {Server} from '#model/world' */
 /** @import {Scene, Sentence} from '#text/narrator' */
-import { isGrant } from '#model/format';
+import { isGrant, MILLISECOND } from '#model/format';
 import { lastIndex } from '#model/log';
-import { isDown, majorityOf, votersOf } from '#model/world';
+import { isDown, votersOf } from '#model/world';
 import { html, listed } from '#text/markup';
-import { chip, tile } from '#text/words';
+import { chip, duration, quorum, tile } from '#text/words';
 
 /** @typedef {(event: EventOf<'role'>, scene: Scene) => Sentence | undefined} RoleSentence */
 
 /** By the cause of the change. @type {Record<string, RoleSentence>} */
 const ROLE_CHANGES = {
-  no_leader(_, { me, before }) {
+  no_leader(event, { me, before }) {
+    const preVote = html`first asks whether it could win. This <em>pre-vote</em> is an addition to the paper’s Raft, and
+      changes no term.`;
+    if (isTimeout(event, before)) return { section: '§ 9.6', text: html`${me} wants an election, but ${preVote}` };
     const waited = before.isLeaderGone ? html`The wait of ${me} is over.` : html`The election timer of ${me} runs out.`;
-    return {
-      section: '§ 9.6',
-      text: html`${waited} Before it starts an election, it asks whether it could win: a pre-vote, which changes no
-        term.`,
-    };
+    return { section: '§ 9.6', text: html`${waited} It ${preVote}` };
   },
 
   no_outcome({ from, term }, { me, before, world }) {
-    const rivals = world.shown().filter((one) => one.term === term && one.vote === one.id && !isDown(one));
-    if (from === 'candidate' && rivals.length > 1) {
+    const roundTrip = world.roundTripOf(before) * MILLISECOND;
+    if (before.timer && roundTrip >= before.timer.us) {
+      const text = html`${me} times out after ${duration(before.timer.us)}, but the replies of a majority take
+        ${duration(roundTrip)}. To elect a leader, the timeout must far exceed such a broadcast.`;
+      return { section: '§ 3.9', text, once: 'slow network' };
+    }
+
+    const inTerm = world.shown().filter((one) => one.term === term);
+    const rivals = inTerm.filter((one) => one.vote === one.id && !isDown(one));
+    const hasWinner = world.shown().some(({ log }) => log.some((run) => run.term === term));
+    if (from === 'candidate' && rivals.length > 1 && !hasWinner) {
       return {
         section: '§ 3.4',
         text: html`The votes of term ${term} are split between ${listed(rivals.map(chip))}. Each waits for a random
@@ -32,17 +41,17 @@ const ROLE_CHANGES = {
         once: `split ${term}`,
       };
     }
-    const { voters } = before.members;
     return {
       section: from === 'candidate' ? '§ 3.4' : '§ 9.6',
-      text: html`${me} has ${before.grants.length} of ${voters.length} ${from === 'candidate' ? 'votes' : 'pre-votes'}
-        and needs ${majorityOf(voters)}. It keeps asking, but without a majority it cannot lead.`,
+      text: html`${me} has timed out without the ${from === 'candidate' ? 'votes' : 'pre-votes'} of a majority,
+        ${quorum(before.members)}. It cannot lead without them, and asks again.`,
     };
   },
 
   pre_vote_won: ({ term }, { me }) => ({
     section: '§ 3.4',
-    text: html`${me} could win. It starts term ${term}, votes for itself, and requests the others’ votes.`,
+    text: html`${me} could win. It becomes a candidate: it starts term ${term}, votes for itself, and asks for
+      votes.`,
     mark: `election, term ${term}`,
   }),
 
@@ -55,8 +64,8 @@ const ROLE_CHANGES = {
   election_won: ({ node, term }, { me, server, world }) => ({
     section: '§ 3.6.2',
     text: html`With ${server.grants.length} of ${votersOf(server.members).length} votes, ${me} leads term ${term}. It
-      appends a no-op, ${tile({ index: lastIndex(server) + 1, term }, world)}: once that is committed, so is everything
-      before it.`,
+      appends a no-op, ${tile({ index: lastIndex(server) + 1, term }, world)}: an addition to basic Raft, which lets
+      it commit earlier entries at once.`,
     mark: `n${node} leads term ${term}`,
   }),
 
@@ -90,8 +99,8 @@ const ROLE_CHANGES = {
 
   quorum_lost: ({ node }, { me, server }) => ({
     section: '§ 6.2',
-    text: html`${me} has not heard from a majority, ${majorityOf(server.members.voters)} of
-      ${server.members.voters.length} servers, for an election timeout. It could commit nothing, so it steps down.`,
+    text: html`${me} has not heard from a majority, ${quorum(server.members)} servers, for an election timeout, and
+      steps down. That is an addition: the paper’s leader would stay, and commit nothing.`,
     mark: `n${node} steps down`,
   }),
 
@@ -101,6 +110,18 @@ const ROLE_CHANGES = {
     mark: `n${node} steps down`,
   }),
 };
+
+/** Whether a follower has waited for its whole election timeout. @param {EventOf<'role'>} event @param {Server} before */
+export function isTimeout({ t, cause }, { timer, isLeaderGone }) {
+  return cause === 'no_leader' && !isLeaderGone && timer !== undefined && timer.t + timer.us <= t + MILLISECOND;
+}
+
+/** @param {Scene} scene just before a timeout @returns {Sentence} */
+export function tellTimeout({ me, before: { id, term, timer } }) {
+  const text = html`The election timer of ${me} runs out. It was set to a random time, ${duration(timer?.us ?? 0)}, and
+    no leader has reset it.`;
+  return { section: '§ 3.4', text, once: `timeout ${id} ${term}` };
+}
 
 /** @type {RoleSentence} */
 export function tellRole(event, scene) {
@@ -115,9 +136,8 @@ export function tellRole(event, scene) {
 export function tellGone({ peer }, { server, world }) {
   if (server.leader !== peer) return undefined;
   return {
-    section: '§ 3.4',
-    text: html`Connections to ${chip(world.server(peer))} are refused: the leader’s process has exited. Its followers
-      skip the election timeout, and each waits only a short random time.`,
+    text: html`Connections to ${chip(world.server(peer))} are refused: its process has exited. Followers that notice it
+      wait only a short random time. This faster failover is raftd’s own addition.`,
     once: `gone ${server.term}`,
   };
 }
@@ -128,6 +148,8 @@ export function tellVote({ peer, message }, { me, server, world }) {
   const { kind, cause, term, reason } = message;
   const [candidate, isPreVote] = [chip(world.server(peer)), kind === 'PreVoteReply'];
   const once = `${kind} ${cause} ${peer} ${term}`;
+  // A reply waits for the disk, and the server may have moved on meanwhile.
+  if (!isPreVote && term < server.term) return undefined;
   const isLeader = server.role === 'leader';
   if (isGrant(message)) {
     const silence = isLeader ? 'has lost contact with its majority' : 'hears no leader either';
@@ -140,8 +162,8 @@ export function tellVote({ peer, message }, { me, server, world }) {
   const denies = html`${me} denies ${candidate} its ${isPreVote ? 'pre-vote' : 'vote'}`;
   const chosen = server.vote === server.id ? 'itself' : chip(world.server(server.vote ?? 0));
   const contact = isLeader
-    ? html`it is the leader itself, and a majority still follows it.`
-    : html`it still hears from the leader. One server’s timeout cannot depose a leader that works.`;
+    ? html`it is the leader itself, and has recently heard from a majority.`
+    : html`it has recently heard from a leader. One server’s timeout must not depose a leader that works.`;
   /** @type {Map<string, Sentence>} */
   const denials = new Map([
     ['hears_leader', { section: '§ 4.2.3', text: html`${denies}: ${contact}` }],

@@ -9,17 +9,34 @@
 import { valueOn } from '#model/following';
 import { direction, isGrant, SECOND } from '#model/format';
 import { isIdle, lastIndex, runAt } from '#model/log';
-import { lossOf } from '#model/messages';
+import { isOnItsWay, lossOf } from '#model/messages';
 import { between } from '#model/sorted';
-import { isDown, lookOf } from '#model/world';
+import { isDown, lookOf, votersOf } from '#model/world';
 import { IDLE_PURPOSE, purposeOf } from '#text/commands';
 import { html, listed } from '#text/markup';
 import { chip, configuration, duration, entries, quoted, tile } from '#text/words';
 
 /** @typedef {{history: History, world: World, t: number}} Context */
 
+/** How the messages that the paper does not have relate to it. */
+const ADDITIONS = new Map([
+  ['PreVote', 'The pre-vote is an addition to the paper’s Raft.'],
+  ['Heartbeat', 'This message is an addition: the paper’s heartbeat is an AppendEntries without entries.'],
+  ['Forward', 'Forwarding is an addition: in the paper, a follower sends the client to the leader.'],
+  ['ReadIndex', 'Reads on followers are an addition to the paper’s Raft.'],
+  ['TimeoutNow', 'Leadership transfer is an addition to the paper’s Raft.'],
+  ['SnapshotRequest', 'This message is raftd’s own addition.'],
+]);
+
 /** Names a message for `explain`. @type {(message: Message) => string} */
 export const pickOf = ({ t, from, to, body }) => `message:${from}:${to}:${t}:${body.kind}`;
+
+/** Returns the message that is picked, if one is. @param {string} pick @param {History} history */
+export function pickedMessage(pick, { messages }) {
+  if (!pick.startsWith('message:')) return undefined;
+  const sent = Number(pick.split(':')[3]);
+  return between(messages, sent - 1, sent).find((one) => pickOf(one) === pick);
+}
 
 /**
  * @param {string} pick a kind and its numbers, such as `link:1:2`
@@ -35,12 +52,12 @@ export function explain(pick, context) {
   if (kind === 'entry') return explainEntry(server, b, c, context);
   if (kind === 'progress') return explainProgress(server, context);
   if (kind === 'earlier') return explainEarlier(server);
-  const message = kind === 'message' && between(context.history.messages, c - 1, c).find((one) => pickOf(one) === pick);
+  const message = pickedMessage(pick, context.history);
   return message ? explainMessage(message, context) : undefined;
 }
 
 /** @param {Server} server @param {Context} context @returns {Sentence} */
-function explainServer(server, { t }) {
+function explainServer(server, { history, t }) {
   const { id, role, term, vote, timer, members, commit, applied, reason } = server;
   if (isDown(server)) {
     return {
@@ -50,8 +67,9 @@ function explainServer(server, { t }) {
   }
   if (lookOf(server) === 'unknown') return { text: html`There are no events from ${chip(server)} at this time.` };
   const isLearner = members.learners.includes(id);
-  const left = timer && Math.max(0, timer.t + timer.us - t);
-  let rule = left !== undefined && `It asks for votes in ${duration(left)}, unless it hears from a leader first.`;
+  // The timers of the present are drawn as samples.
+  const left = timer && t < history.end && votersOf(members).includes(id) ? timer.t + timer.us - t : 0;
+  let rule = left > 0 && `Its election timer runs out in ${duration(left)}, unless it is reset first.`;
   if (role === 'leader') rule = 'It steps down if it learns of a later term, or loses contact with a majority.';
   if (isLearner) rule = 'It gets the log, but has no vote.';
   if (server.process === 'paused') rule = 'Its process is paused: it sends nothing, and notices nothing.';
@@ -77,7 +95,7 @@ function explainLink(a, b, { history, world, t }) {
       .sort((x, y) => x - y);
     const delay =
       world.delays.has(direction(from, to)) && `, with a delay of ${world.delays.get(direction(from, to))} ms`;
-    if (transits.length === 0) return html`${ends} no message has arrived in the last second${delay}.`;
+    if (transits.length === 0) return html`${ends} no arrival is recorded in the last second${delay}.`;
     return html`${ends} a message takes ${duration(transits[transits.length >> 1])}${delay}.`;
   };
   return { text: html`${describe(a, b)} ${describe(b, a)}` };
@@ -140,16 +158,18 @@ function explainEarlier(server) {
 }
 
 /** @param {Message} message @param {Context} context @returns {Sentence} */
-function explainMessage(message, { history, world }) {
+function explainMessage(message, { history, world, t: now }) {
   const { t, from, to, body, received } = message;
   const loss = lossOf(message, history.end);
   let fate = loss ? `lost: ${loss}` : 'its arrival is not recorded';
   if (received !== undefined) fate = `delivered in ${duration(received - t)}`;
+  if (isOnItsWay(message, now)) fate = 'on its way';
   const { section, text } = meaningOf(body, world);
   return {
     section,
     text: html`${body.kind} from ${chip(world.server(from))} to
-      ${chip(world.server(to))}${body.term > 0 && ` in term ${body.term}`}, ${fate}. “${text}”`,
+      ${chip(world.server(to))}${body.term > 0 && ` in term ${body.term}`}, ${fate}. “${text}”
+      ${ADDITIONS.get(body.kind.replace(/Reply$/, ''))}`,
   };
 }
 

@@ -3,13 +3,14 @@
 /** @import {EventOf} from '#model/format' */
 /** @import {World} from '#model/world' */
 /** @import {Scene, Sentence} from '#text/narrator' */
-import { majorityOf } from '#model/world';
+import { isQuorum, votersOf } from '#model/world';
 import { html, listed } from '#text/markup';
-import { chip, names } from '#text/words';
+import { chip, chips, names } from '#text/words';
 
 /** @param {EventOf<'fault'>} event @param {Scene} scene @returns {Sentence | undefined} */
 export function tellFault({ node, fault, peer = 0, ms }, { me, before, world }) {
-  const isLeader = before.role === 'leader';
+  const isFollowed = world.shown().some((one) => one.leader === node && one.process === 'running' && one.id !== node);
+  const isLeader = before.role === 'leader' && isFollowed;
   const who = isLeader ? html`The leader, ${me},` : me;
   const other = chip(world.server(peer));
   switch (fault) {
@@ -17,7 +18,7 @@ export function tellFault({ node, fault, peer = 0, ms }, { me, before, world }) 
       return {
         section: isLeader ? '§ 3.4' : '§ 3.8',
         text: isLeader
-          ? html`${who} is killed. Its heartbeats stop, so nothing resets the followers’ election timers.`
+          ? html`${who} is killed. Its heartbeats stop, so its followers’ election timers run down.`
           : html`${who} is killed. Only what is on its disk remains: its term, its vote and its log.`,
         mark: `n${node} killed`,
       };
@@ -36,11 +37,14 @@ export function tellFault({ node, fault, peer = 0, ms }, { me, before, world }) 
     case 'cut':
       return { ...tellCuts(world), replaces: 'cut' };
     case 'heal': {
-      const text = world.cuts.size === 0 ? html`All links work normally again.` : html`Some links work again.`;
+      const isWhole = world.cuts.size + world.delays.size === 0;
+      const text = isWhole ? html`All links work normally again.` : html`Some links work normally again.`;
       return { section: '§ 3.3', text, mark: 'healed', replaces: 'heal' };
     }
     case 'delay': {
-      const text = ms ? html`Messages on the marked links now take ${ms} ms longer.` : html`The delay ends.`;
+      const text = ms
+        ? html`Messages on the chosen links now take ${ms} ms longer.`
+        : html`The chosen links have no delay now.`;
       return { text, mark: ms ? `${ms} ms delay` : undefined, replaces: 'delay' };
     }
     case 'drop_heartbeat':
@@ -53,15 +57,15 @@ export function tellFault({ node, fault, peer = 0, ms }, { me, before, world }) 
     case 'drop_append':
       return {
         section: '§ 3.5',
-        text: html`The network drops the entries that ${me} has sent to ${other}. Neither is told. The leader will find
-          out when ${other} rejects what should follow them.`,
+        text: html`The network drops the entries that ${me} has sent to ${other}. Neither is told. A leader sends
+          entries again until they are acknowledged.`,
         mark: 'entry dropped',
       };
     case 'drop_ack':
       return {
         section: '§ 3.5',
-        text: html`The network drops an acknowledgement of ${me}. It has the entries, but ${other} cannot count them:
-          its match index stays behind until the next acknowledgement.`,
+        text: html`The network drops a reply of ${me} to ${other}. A leader counts a follower’s entries only once an
+          acknowledgement has arrived.`,
         mark: 'ack dropped',
       };
     default:
@@ -71,41 +75,56 @@ export function tellFault({ node, fault, peer = 0, ms }, { me, before, world }) 
 
 /** @param {World} world @returns {Sentence} */
 function tellCuts(world) {
-  const { voters } = world.members();
+  const members = world.members();
+  const voters = votersOf(members);
   const leader = world.leader();
   const unheard = voters.filter((id) => leader && world.isCut(leader.id, id));
   if (leader && unheard.length > 0 && unheard.length === world.cuts.size) {
-    const [servers, timers] = [unheard.map((id) => chip(world.server(id))), unheard.length > 1 ? 'timers' : 'timer'];
     return {
       section: '§ 3.4',
-      text: html`The messages of the leader, ${chip(leader)}, no longer reach ${listed(servers)}. Without heartbeats,
-        nothing resets the election ${timers}.`,
+      text: html`The messages of the leader, ${chip(leader)}, no longer reach ${chips(unheard, world)}. Without
+        heartbeats, a follower’s election timer runs out.`,
       mark: `no heartbeats for ${names(unheard)}`,
     };
   }
-  const hasMajority = (/** @type {number} */ id) =>
-    voters.filter((peer) => !world.isCut(id, peer) && !world.isCut(peer, id)).length >= majorityOf(voters);
-  const minority = voters.filter((id) => !hasMajority(id));
-  if (minority.length === 0) {
-    const text = html`The marked links are cut. Every server still reaches a majority.`;
+
+  const groups = world.groups();
+  if (groups.length === 0) {
+    const text = html`The marked links are cut. No server is told: messages just stop arriving.`;
     return { section: '§ 3.3', text, mark: 'link cut' };
   }
-  const servers = listed(minority.map((id) => chip(world.server(id))));
+
+  const largest = groups.find((group) => isQuorum(members, group));
+  if (!largest) {
+    const text = html`The network splits into groups of ${listed(groups.map(({ length }) => length))}. None of them is
+      a majority, so none can elect a leader or commit a new entry.`;
+    return { section: '§ 3.4', text, mark: 'network split' };
+  }
+  const others = groups.filter((group) => group !== largest).flat();
   return {
     section: '§ 3.4',
-    text: html`The network cuts ${servers} off from the majority. No server is told: messages just stop arriving.`,
-    mark: `${names(minority)} cut off`,
+    text: html`The network cuts ${chips(others, world)} off from the majority. No server is told: messages just stop
+      arriving.`,
+    mark: `${names(others)} cut off`,
   };
 }
 
+/** Only a message that the reader has dropped is news. @param {EventOf<'lost'>} event @param {Scene} scene @returns {Sentence | undefined} */
+export function tellLoss({ peer, message, sent }, { me, world }) {
+  if (sent === undefined) return undefined;
+  const text = html`The network drops the ${message.kind} from ${me} to ${chip(world.server(peer))}. Neither server is
+    told.`;
+  return { section: '§ 3.3', text, mark: 'message dropped' };
+}
+
 /** @param {EventOf<'state'>} event @param {Scene} scene @returns {Sentence | undefined} */
-export function tellRestart({ node, incarnation, term }, { me, before }) {
+export function tellRestart({ node, incarnation, role, term }, { me, before }) {
   if (before.incarnation === incarnation || (before.incarnation === undefined && before.process === 'running')) {
     return undefined;
   }
   return {
     section: '§ 3.8',
-    text: html`${me} is back, as a follower in term ${term}. Its log was on disk; who leads, it has to learn again.`,
+    text: html`${me} is back, as a ${role} in term ${term}. Its log was on disk; who leads, it has to learn again.`,
     mark: `n${node} restarts`,
   };
 }

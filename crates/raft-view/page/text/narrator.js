@@ -3,14 +3,22 @@
 /** @import {Event, EventOf} from '#model/format' */
 /** @import {Server, World} from '#model/world' */
 /** @import {Markup} from '#text/markup' */
-/** @import {Section} from '#text/words' */
+/** @import {Section} from '#text/sources' */
 import { MILLISECOND } from '#model/format';
-import { tellGone, tellRole, tellVote } from '#text/elections';
-import { tellFault, tellRestart } from '#text/faults';
+import { isTimeout, tellGone, tellRole, tellTimeout, tellVote } from '#text/elections';
+import { tellFault, tellLoss, tellRestart } from '#text/faults';
 import { html } from '#text/markup';
-import { tellBacklog, tellConflict, tellLogMessage, tellMembers, tellRepair, tellSnapshot } from '#text/replication';
+import {
+  replacedBy,
+  tellBacklog,
+  tellConflict,
+  tellLogMessage,
+  tellMembers,
+  tellRepair,
+  tellSnapshot,
+} from '#text/replication';
 import { Requests } from '#text/requests';
-import { chip } from '#text/words';
+import { chip, isOutdated } from '#text/words';
 
 /**
  * @typedef {object} Sentence
@@ -21,9 +29,11 @@ import { chip } from '#text/words';
  * @property {boolean} [isRoutine] whether a replay may end before it
  * @property {string} [once] sentences with the same value are told once, until the next fault
  * @property {{node: number, index: number}} [strikes] this server's entries from this index on are drawn struck out
+ * @property {{node: number, index: number}} [discards] this entry is gone without having been struck out
+ * @property {(world: World) => boolean} [fits] whether it is still true, beyond the looks of what it names
  * @property {string} [replaces] it replaces a sentence with the same value just before it
  */
-/** @typedef {Sentence & {t: number}} Moment */
+/** @typedef {Sentence & {t: number, until?: number}} Moment from `until` on, it no longer fits the picture */
 /** @typedef {(event: Event, scene: Scene) => Sentence | undefined} Commentary sentences that replace the usual ones */
 /** @typedef {{commentary?: Commentary, tellsEveryRequest?: boolean}} Narration */
 
@@ -43,6 +53,9 @@ export class Scene {
 
 /** A partition is reported as one fault for each direction, within this time. */
 const AT_ONCE = 5 * MILLISECOND;
+
+/** These events can change how a server or an entry looks. */
+const VISIBLE = new Set(['state', 'role', 'term', 'fault', 'gone', 'append', 'commit', 'snapshot']);
 
 export class Narrator {
   /** @type {Moment[]} */
@@ -64,30 +77,56 @@ export class Narrator {
   }
 
   /**
-   * Returns the moment that an event adds just before itself, if any. A conflict is gone once it is repaired, so it can
-   * be shown only then.
+   * Returns the moment that an event adds just before itself, if any. A conflict is gone once it is repaired, and a timer
+   * is set again once it has run out, so both can be shown only then.
    * @param {Event} event
    * @param {Server} before
-   * @param {World} world
+   * @param {(t: number) => World} worldAt
    */
-  foretell(event, before, world) {
-    const sentence = event.type === 'append' && tellConflict(event, new Scene(before, world));
-    if (!sentence) return undefined;
-    const place = this.moments.findLastIndex(({ t }) => t < event.t) + 1;
+  foretell(event, before, worldAt) {
+    const isConflict = event.type === 'append' && replacedBy(event, before) !== undefined;
+    if (!isConflict && !(event.type === 'role' && isTimeout(event, before))) return undefined;
+
     // Each sentence needs an instant of its own.
-    const moment = { ...sentence, t: Math.max(event.t - 1, ((this.moments[place - 1]?.t ?? -Infinity) + event.t) / 2) };
+    const place = this.moments.findLastIndex(({ t }) => t < event.t) + 1;
+    const previous = this.moments[place - 1];
+    const t = Math.max(event.t - 1, ((previous?.t ?? -Infinity) + event.t) / 2);
+    const scene = new Scene(before, worldAt(t));
+    const sentence = event.type === 'append' ? tellConflict(event, scene) : tellTimeout(scene);
+    if (!sentence || !this.#admits(sentence)) return undefined;
+
+    if (previous?.until !== undefined) previous.until = Math.min(previous.until, t);
+    const moment = { ...sentence, t, until: event.t };
     this.moments.splice(place, 0, moment);
     return moment;
+  }
+
+  /**
+   * Ends the sentence that an event has outdated, and returns whether there was one. Sentences of the same instant would
+   * never have a picture that fits, and are taken back.
+   * @param {Event} event
+   * @param {World} world after it
+   */
+  retract({ t, type }, world) {
+    if (!VISIBLE.has(type)) return false;
+    const isTrue = (/** @type {Moment} */ { text, fits }) => !isOutdated(text, world) && (fits?.(world) ?? true);
+    const simultaneous = this.moments.splice(this.moments.findLastIndex((moment) => moment.t < t) + 1);
+    const shown = this.moments.at(-1);
+    this.moments.push(...simultaneous.filter(isTrue));
+
+    if (!shown || shown.until !== undefined || isTrue(shown)) return false;
+    shown.until = t;
+    return true;
   }
 
   /** Returns the moment that an event adds, if any. @param {Event} event @param {Server} before @param {World} world */
   tell(event, before, world) {
     if (event.type === 'fault' && event.t === this.#start) return undefined;
-    if (event.type === 'fault' && event.fault !== 'heal') this.#told.clear();
+    const isFault = event.type === 'fault' ? event.fault !== 'heal' : 'sent' in event;
+    if (isFault) this.#told.clear();
     const scene = new Scene(before, world);
     const sentence = this.#commentary?.(event, scene) ?? this.#sentence(event, scene);
-    if (!sentence || (sentence.once && this.#told.has(sentence.once))) return undefined;
-    if (sentence.once) this.#told.add(sentence.once);
+    if (!sentence || !this.#admits(sentence)) return undefined;
     if (sentence.mark) this.#requests.resetExamples();
     const last = this.moments.at(-1);
     if (last && sentence.replaces && sentence.replaces === last.replaces && event.t - last.t < AT_ONCE)
@@ -98,6 +137,14 @@ export class Narrator {
     return moment;
   }
 
+  /** Decides whether a sentence is news. @param {Sentence} sentence */
+  #admits({ once }) {
+    if (once === undefined) return true;
+    if (this.#told.has(once)) return false;
+    this.#told.add(once);
+    return true;
+  }
+
   /** @param {Event} event @param {Scene} scene @returns {Sentence | undefined} */
   #sentence(event, scene) {
     switch (event.type) {
@@ -105,6 +152,8 @@ export class Narrator {
         return tellRestart(event, scene) ?? tellBacklog(event, scene);
       case 'fault':
         return tellFault(event, scene);
+      case 'lost':
+        return tellLoss(event, scene);
       case 'gone':
         return tellGone(event, scene);
       case 'role':

@@ -28,7 +28,7 @@ export function tellConflict(event, { me, before, world }) {
   const [own, [run]] = [replacedBy(event, before), event.entries];
   if (!own) return undefined;
   const what = lastIndex(before) > own.index ? 'its own from there on' : 'its own';
-  const text = html`The logs conflict: ${me} has ${struckTile(own)} of term ${own.term}, but the leader has
+  const text = html`The logs conflict: ${me} has ${struckTile(own)} of term ${own.term}, but the leader has sent
     ${tile(run, world)} of term ${run.term}. The leader’s log wins, so ${me} strikes out ${what}.`;
   return { section: '§ 3.5', text, mark: 'log repaired', strikes: { node: event.node, index: own.index } };
 }
@@ -76,7 +76,8 @@ export function tellLogMessage({ node, peer, message }, scene) {
     return { section: '§ 5.1', text, mark: `snapshot to n${peer}`, once: `snapshot ${peer} ${message.last.index}` };
   }
   if (message.kind === 'TimeoutNow') {
-    const text = html`${scene.me} transfers leadership. ${chip(other)} is caught up, and is told to start an election.`;
+    const text = html`${scene.me} transfers leadership: it asks ${chip(other)} to start an election at once. That is an
+      addition to the paper’s Raft.`;
     return { section: '§ 3.10', text, mark: 'transfer', once: `transfer ${peer} ${message.term}` };
   }
   if (message.kind !== 'AppendEntriesReply' || !message.prev || other.term < message.term) return undefined;
@@ -90,16 +91,26 @@ export function tellLogMessage({ node, peer, message }, scene) {
     : `its log ${length}`;
   return {
     section: '§ 3.5',
-    text: html`${scene.me} rejects what should follow ${tile(prev, world)}: ${why}. ${chip(other)} lowers its next
-      index, and retries further back.`,
+    text: html`${scene.me} rejects what should follow ${tile(prev, world)}: ${why}. A leader that gets such a
+      reply tries again further back.`,
+    fits: (later) => later.server(node).log === server.log,
     once: `rejects ${node} ${message.term} ${message.hint?.index}`,
   };
 }
 
 /** @param {EventOf<'snapshot'>} event @param {Scene} scene @returns {Sentence | undefined} */
-export function tellSnapshot({ base, installed }, { me, world }) {
-  if (!installed) return undefined;
-  return { section: '§ 5.1', text: html`${me} installs the snapshot in place of its log up to ${tile(base, world)}.` };
+export function tellSnapshot({ node, base, installed }, { me, before, world }) {
+  const last = tile(base, world);
+  const stray = installed && before.log.find((run) => run.index <= base.index && !world.isCommitted(run));
+  if (stray) {
+    const text = html`${me} installs the snapshot in place of its log up to ${last}. That discards ${struckTile(stray)}, which
+      was never committed.`;
+    return { section: '§ 5.1', text, mark: 'log repaired', discards: { node, index: stray.index } };
+  }
+  if (installed)
+    return { section: '§ 5.1', text: html`${me} installs the snapshot in place of its log up to ${last}.` };
+  const text = html`${me} has a snapshot of its data, and so discards its log up to ${last}.`;
+  return { section: '§ 5.1', text, isRoutine: true };
 }
 
 /** @param {EventOf<'members'>} event @param {Scene} scene @returns {Sentence | undefined} */

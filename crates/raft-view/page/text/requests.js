@@ -5,10 +5,10 @@
 /** @import {Scene, Sentence} from '#text/narrator' */
 import { MILLISECOND, SECOND } from '#model/format';
 import { isIdle, lastIndex, runAt } from '#model/log';
-import { idsOf, majorityOf } from '#model/world';
+import { idsOf } from '#model/world';
 import { deed, IDLE_PURPOSE, isInternal, REDIS_BEGIN_PURPOSE } from '#text/commands';
 import { html } from '#text/markup';
-import { chip, duration, entries, roughly, tile } from '#text/words';
+import { chip, duration, entries, quorum, roughly, tile } from '#text/words';
 
 /** A request is always told after so long without another of its kind. */
 const CALM = 300 * MILLISECOND;
@@ -61,6 +61,10 @@ export class Requests {
   /** @param {EventOf<'request'>} event @param {Scene} scene @returns {Sentence | undefined} */
   tellRequest(event, { me, server, world }) {
     const { t, node, kind, command } = event;
+    if (kind === 'backup') {
+      const text = html`${me} is asked for a snapshot: a copy of its data, which can replace the entries that it has applied.`;
+      return { section: '§ 5.1', text };
+    }
     if (!['write', 'read'].includes(kind) || isInternal(command) || !this.#admits(kind, t)) return undefined;
     [this.#request, this.#awaitsEntry] = [event, kind === 'write'];
     const asks = html`A client asks ${me} to ${kind === 'read' ? 'read' : deed(command)}.`;
@@ -95,12 +99,13 @@ export class Requests {
       const text = html`${me} ${cause}. Only now does it report success to the client, after ${took}.`;
       return { section: '§ 3.5', text };
     }
-    const [{ voters }, reached] = [server.members, world.reachedBy(server).length];
+    const others = world.reachedBy(server).filter((id) => id !== node).length;
     const failure = { logged: `the client gets “${error}”`, once: `fails ${node} ${kind}` };
-    if (reached >= majorityOf(voters)) return { ...failure, section: '§ 6.2', text: html`${me} fails the ${kind}.` };
-    const reach = reached > 1 ? `${reached} of ${voters.length} servers` : 'no other server';
+    if (world.reachesQuorum(server) || server.members.voters.length === 0)
+      return { ...failure, section: '§ 6.2', text: html`${me} fails the ${kind}.` };
+    const reach = others > 0 ? `only ${others} of the other voters` : 'no other voter';
     const text = html`${me} fails the ${kind}. It reaches ${reach}, and a ${kind} is safe only with a majority,
-      ${majorityOf(voters)} of ${voters.length}.`;
+      ${quorum(server.members)}.`;
     return { ...failure, section: '§ 3.5', text };
   }
 
@@ -125,10 +130,10 @@ export class Requests {
     if (!isAwaited && !this.#admits('write', t)) return this.#tellRate(t, scene);
     this.#entry = run;
     const appends = html`${me} appends ${entries(runs, world)} to its log`;
-    if (world.reachedBy(server).length < majorityOf(server.members.voters))
+    if (!world.reachesQuorum(server))
       return { section: '§ 3.5', text: html`${appends}, but cannot commit that without a majority.` };
-    const sends = idsOf(server.members).length > 1 && ', and sends a copy to each follower';
-    return { section: '§ 3.5', text: html`${appends}${sends}. Until that is committed, the client waits.` };
+    const sends = idsOf(server.members).length > 1 && ', for its followers to copy';
+    return { section: '§ 3.5', text: html`${appends}${sends}. No client hears of success until that is committed.` };
   }
 
   /** Tells the rate again only if it has halved or doubled. @param {number} t @param {Scene} scene */
@@ -161,17 +166,16 @@ export class Requests {
     if (runAt(server, entry.index)?.term !== entry.term) return undefined;
     if (server.role !== 'leader') {
       this.#entry = undefined;
-      const text = html`The leader’s next message carries its commit index. So ${scene.me} learns that
+      const text = html`A message of the leader carries its commit index. So ${scene.me} learns that
         ${tile(entry, world)} is committed, and applies it to its own copy of the data.`;
       return { section: '§ 3.5', text };
     }
     if (entry.command?.operation === 'no-op') {
       const text = html`${tile(entry, world)} is on the disks of a majority: committed, and with it everything before.
-        ${scene.me} now serves reads and writes.`;
+        ${scene.me} now knows how far its log is committed.`;
       return { section: '§ 3.6.2', text };
     }
-    const { voters } = server.members;
-    const text = html`${tile(entry, world)} is on the disks of a majority, ${majorityOf(voters)} of ${voters.length}.
+    const text = html`${tile(entry, world)} is on the disks of a majority, ${quorum(server.members)}.
       That makes it committed: every later leader will have it.`;
     return { section: '§ 3.5', text };
   }

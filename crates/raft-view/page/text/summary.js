@@ -3,10 +3,10 @@
 /** @import {Recording} from '#model/recording' */
 /** @import {Server, World} from '#model/world' */
 /** @import {Sentence} from '#text/narrator' */
-import { SECOND } from '#model/format';
-import { isDown, lookOf, majorityOf } from '#model/world';
+import { MILLISECOND, SECOND } from '#model/format';
+import { isDown, lookOf, votersOf } from '#model/world';
 import { html, listed } from '#text/markup';
-import { chip, duration, roughly } from '#text/words';
+import { chip, chips, duration, quorum, roughly } from '#text/words';
 
 /** From so many entries a second on, the rate says more than the heartbeats. */
 const BUSY = 10;
@@ -17,20 +17,13 @@ export function summary({ history, timing }, t) {
   const world = history.worldAt(t);
   const leader = world.leader();
   if (world.servers.size === 0) return { text: html`No server has reported its state yet.` };
-  if (!leader) return withoutLeader(world);
+  if (!leader) return withoutLeader(world, timing.min);
 
   const leads = html`${chip(leader)} leads term ${leader.term}`;
-  const { voters } = leader.members;
-  const reached = world.reachedBy(leader).filter((id) => voters.includes(id));
-  const absent = voters.filter((id) => !reached.includes(id)).map((id) => chip(world.server(id)));
-  if (reached.length < majorityOf(voters)) {
-    return { section: '§ 6.2', text: html`${leads}, but reaches no majority. It can commit nothing.` };
-  }
-  if (absent.length > 0) {
-    const text = html`${leads} without ${listed(absent)}. ${reached.length} of ${voters.length} servers are a majority,
-      so writes continue.`;
-    return { section: '§ 3.5', text };
-  }
+  const trouble = troubleOf(leader, world, timing.min);
+  if (trouble) return { ...trouble, text: html`${leads}${trouble.text}` };
+
+  const voters = votersOf(leader.members);
   const unseen = voters.map((id) => world.server(id)).filter((one) => lookOf(one) === 'unknown');
   if (unseen.length > 0) return { text: html`${leads}. There are no events from ${listed(unseen.map(chip))}.` };
   const earlier = history.worldAt(t - RATE_SECONDS * SECOND).server(leader.id);
@@ -40,20 +33,59 @@ export function summary({ history, timing }, t) {
       before its client gets a response.`;
     return { section: '§ 3.5', text };
   }
-  if (voters.length === 1)
+  if (voters.every((id) => id === leader.id))
     return { section: '§ 3.4', text: html`${leads}. As the only voter, it is a majority by itself.` };
   const text = html`${leads}. Its heartbeats, one every ${duration(timing.heartbeat)}, keep the others from starting
     an election.`;
   return { section: '§ 3.4', text };
 }
 
-/** @param {World} world @returns {Sentence} */
-function withoutLeader(world) {
-  const { voters } = world.members();
-  const servers = voters.map((id) => world.server(id));
+/** @type {(server: Server) => boolean} */
+const isAsking = (server) => server.process === 'running' && lookOf(server).endsWith('candidate');
+
+/**
+ * Returns what follows "n1 leads term 2", unless all is well.
+ * @param {Server} leader
+ * @param {World} world
+ * @param {number} timeout the shortest election timeout
+ * @returns {Sentence | undefined}
+ */
+function troubleOf(leader, world, timeout) {
+  const ahead = world.shown().find(({ term }) => term > leader.term);
+  if (ahead) {
+    const text = html`, and does not know that ${chip(ahead)} has reached term ${ahead.term}.`;
+    return { section: '§ 3.3', text };
+  }
+  const rival = world.shown().find((one) => one !== leader && lookOf(one) === 'leader' && one.process === 'running');
+  if (rival) return { section: '§ 3.3', text: html`. ${chip(rival)} still believes that it leads term ${rival.term}.` };
+  if (!world.reachesQuorum(leader)) {
+    return { section: '§ 3.5', text: html`, but reaches no majority. It can commit nothing new.` };
+  }
+
+  const roundTrip = world.roundTripOf(leader) * MILLISECOND;
+  if (roundTrip >= timeout) {
+    const text = html`, but the replies of a majority take ${duration(roundTrip)}. An election timeout can be as short as
+      ${duration(timeout)}, and should far exceed that.`;
+    return { section: '§ 3.9', text };
+  }
+
+  const voters = votersOf(leader.members);
+  const reached = world.reachedBy(leader);
+  const absent = voters.filter((id) => !reached.includes(id));
+  if (absent.length > 0) {
+    const text = html` without ${chips(absent, world)}. ${reached.length} of ${voters.length} servers are a majority, so
+      writes continue.`;
+    return { section: '§ 3.5', text };
+  }
+  const asking = world.shown().find(isAsking);
+  return asking && { section: '§ 3.4', text: html`, while ${chip(asking)} asks for votes.` };
+}
+
+/** @param {World} world @param {number} timeout the shortest election timeout @returns {Sentence} */
+function withoutLeader(world, timeout) {
+  const servers = votersOf(world.members()).map((id) => world.server(id));
   const isSeen = (/** @type {Server} */ one) => !isDown(one) && one.process === 'running' && lookOf(one) !== 'unknown';
   const unknown = servers.filter((one) => lookOf(one) === 'unknown');
-  const largest = Math.max(0, ...servers.filter(isSeen).map((one) => world.reachedBy(one).length));
   const follower = servers.find((one) => isSeen(one) && unknown.some(({ id }) => id === one.leader));
   const followed = unknown.find(({ id }) => id === follower?.leader);
   if (follower && followed) {
@@ -64,16 +96,27 @@ function withoutLeader(world) {
   if (unknown.length > 0) {
     return { text: html`No leader is in sight. There are no events from ${listed(unknown.map(chip))}.` };
   }
-  const paused = servers.find(({ role, process }) => role === 'leader' && process === 'paused');
-  if (paused && largest >= majorityOf(voters)) {
-    const text = html`The leader, ${chip(paused)}, is paused. The server whose election timer runs out first will ask
-      for votes.`;
+
+  const paused = world.shown().find(({ role, process }) => role === 'leader' && process === 'paused');
+  const lack = paused ? html`The leader, ${chip(paused)}, is paused` : 'There is no leader';
+  const electable = world.shown().filter((one) => isSeen(one) && world.reachesQuorum(one));
+  if (electable.length === 0) {
+    const text = html`${lack}, so writes fail. An election needs ${quorum(world.members())} servers that run and reach
+      each other.`;
     return { section: '§ 3.4', text };
   }
-  const text =
-    largest < majorityOf(voters)
-      ? html`There is no leader, so writes fail. An election needs ${majorityOf(voters)} of ${voters.length} servers
-        that run and reach each other.`
-      : html`There is no leader. The server whose election timer runs out first will ask for votes.`;
-  return { section: '§ 3.4', text };
+
+  const roundTrip = Math.min(...electable.map((one) => world.roundTripOf(one))) * MILLISECOND;
+  if (roundTrip >= timeout) {
+    const text = html`${lack}. The votes of a majority take ${duration(roundTrip)}, but a candidate may time out after
+      ${duration(timeout)}. The timeout must far exceed such a broadcast.`;
+    return { section: '§ 3.9', text };
+  }
+
+  const asking = world.shown().filter(isAsking);
+  const next =
+    asking.length > 0
+      ? html`${listed(asking.map(chip))} ${asking.length > 1 ? 'ask' : 'asks'} for votes.`
+      : 'The server whose election timer runs out first will ask for votes.';
+  return { section: '§ 3.4', text: html`${lack}. ${next}` };
 }

@@ -3,39 +3,16 @@
 /** @import {Body, Members, Position, Run} from '#model/format' */
 /** @import {Recording} from '#model/recording' */
 /** @import {Server, World} from '#model/world' */
+/** @import {Markup} from '#text/markup' */
 import { MILLISECOND, SECOND } from '#model/format';
 import { countOf, endOf } from '#model/log';
-import { lookOf } from '#model/world';
-import { classes, html } from '#text/markup';
-
-/** The sections of Ongaro's dissertation that the page cites. */
-const SECTIONS = {
-  '§ 3.3': 'Raft basics',
-  '§ 3.4': 'Leader election',
-  '§ 3.5': 'Log replication',
-  '§ 3.6.1': 'Election restriction',
-  '§ 3.6.2': 'Committing entries from previous terms',
-  '§ 3.8': 'Persisted state and server restarts',
-  '§ 3.10': 'Leadership transfer extension',
-  '§ 4.2.1': 'Catching up new servers',
-  '§ 4.2.2': 'Removing the current leader',
-  '§ 4.2.3': 'Disruptive servers',
-  '§ 4.3': 'Arbitrary configuration changes using joint consensus',
-  '§ 5.1': 'Snapshotting memory-based state machines',
-  '§ 6.2': 'Routing requests to the leader',
-  '§ 6.4': 'Processing read-only queries more efficiently',
-  '§ 9.6': 'Preventing disruptions when a server rejoins the cluster',
-  '§ 10.2.2': 'Batching and pipelining',
-};
-/** @typedef {keyof typeof SECTIONS} Section */
+import { lookOf, majorityOf } from '#model/world';
+import { classes, html, listed } from '#text/markup';
 
 /** Longer keys and values would push a sentence over the logs. */
 const MAX_QUOTED = 24;
 /** A simulator counts from 0; a clock that is past this counts from 1970. */
 const YEAR = 365 * 24 * 3600 * SECOND;
-
-/** @type {(section: Section) => string} */
-export const cited = (section) => `${section} ${SECTIONS[section]}`;
 
 /** Returns the class with the colour of a term. @type {(term: number) => string} */
 export const colour = (term) => `term-${term % 4}`;
@@ -49,7 +26,25 @@ export function chip(server) {
 /** Like a cell, it is filled only if the entry is committed. @param {Position} entry @param {World} world */
 export function tile(entry, world) {
   const style = classes('tile', colour(entry.term), world.isCommitted(entry) && 'committed');
-  return html`<span class="${style}">${entry.index}</span>`;
+  return html`<span class="${style}" data-entry="${entry.index}@${entry.term}">${entry.index}</span>`;
+}
+
+/** Whether a server or an entry in a text no longer looks as it does in a world. @param {Markup} text @param {World} world */
+export function isOutdated({ source }, world) {
+  const servers = [...source.matchAll(/data-server="(\d+)"/g)].map(([, id]) => chip(world.server(Number(id))));
+  const tiles = [...source.matchAll(/data-entry="(\d+)@(\d+)"/g)].map(([, index, term]) =>
+    tile({ index: Number(index), term: Number(term) }, world),
+  );
+  return [...servers, ...tiles].some((current) => !source.includes(current.source));
+}
+
+/** Returns "n1, n2 and n3". @type {(ids: number[], world: World) => Markup} */
+export const chips = (ids, world) => listed(ids.map((id) => chip(world.server(id))));
+
+/** Returns "2 of 3", or both majorities of a joint configuration. @param {Members} members */
+export function quorum({ voters, old_voters }) {
+  const share = (/** @type {number[]} */ all) => `${majorityOf(all)} of ${all.length}`;
+  return old_voters ? `${share(old_voters)} old and ${share(voters)} new` : share(voters);
 }
 
 /** @param {Position} entry that is being discarded */
