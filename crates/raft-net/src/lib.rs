@@ -67,6 +67,8 @@ pub use backoff::Backoff;
 #[cfg(unix)]
 pub use dial::{Dialer, connect, connect_announcing, host_of};
 pub use frame::{Frame, FrameCodec, FrameError, FrameKind, PREFIX_BYTES};
+#[doc(hidden)]
+pub use handshake::Promises;
 pub use handshake::{
     AcceptError, AcceptLimits, Announcement, ConnectError, HandshakeError, HandshakeRefusal, Hello, LinkKind, MAGIC,
     OtherProtocol, PROTOCOL_VERSIONS, PeerHello, Role, VersionRange, Welcome, accept_stream,

@@ -139,7 +139,7 @@ pub enum RestoreFailure {
 #[non_exhaustive]
 pub enum NodeError {
     /// The disk failed. Nothing is retried: after a failed `fsync` the on-disk state is unknown.
-    #[error("the disk failed: {0}; check it, then start the node again")]
+    #[error("{}", disk_failure(.0))]
     Disk(#[from] WriteError),
     /// A leader's snapshot was stored but cannot be restored, so the node has no state to continue with.
     #[error("{0}; start the node again; if it does not start, remove it and add it again with an empty directory")]
@@ -147,6 +147,9 @@ pub enum NodeError {
     /// The state machine cannot continue. The other nodes are not affected, unless theirs fail too.
     #[error("the state machine failed: {0}")]
     Machine(#[source] MachineError),
+    /// The data directory has forgotten votes or entries. At its next start, the node rejoins its cluster as a new disk.
+    #[error("the data directory was rolled back or is an old copy; start the node again, and it rejoins as a new disk")]
+    DiskOutdated,
     /// The node's thread panicked: a bug, reported on standard error.
     #[error("the node panicked (a bug); see the end of its log, then restart it")]
     Panicked,
@@ -160,6 +163,14 @@ impl StartError {
     pub(crate) const fn system(what: &'static str, source: io::Error) -> Self {
         Self::System { what, source }
     }
+}
+
+fn disk_failure(error: &WriteError) -> String {
+    // That is no fault of the disk, and has its own cure.
+    if matches!(error, WriteError::Replaced { .. }) {
+        return error.to_string();
+    }
+    format!("the disk failed: {error}; check it, then start the node again")
 }
 
 /// A hint for the common causes.

@@ -1,6 +1,7 @@
 //! The storage's interface to the system: a flat directory of files (rule 4).
 
 use std::io;
+use std::time::SystemTime;
 
 /// A directory that holds the files of one server.
 ///
@@ -52,6 +53,21 @@ pub trait Disk {
         512
     }
 
+    /// Returns what shows a change of a file without reading it, if the disk has that.
+    #[doc(hidden)]
+    fn stamp(&self, _name: &str) -> Option<FileStamp> {
+        None
+    }
+
+    /// Checks that the directory is still in its place, and creates it again if it was deleted.
+    ///
+    /// # Errors
+    /// If it was moved or replaced.
+    #[doc(hidden)]
+    fn reclaim(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+
     /// Returns the path of `name` for messages; that of the directory if `name` is empty.
     fn describe(&self, name: &str) -> String;
 }
@@ -85,6 +101,14 @@ impl<D: Disk> Disk for &mut D {
 
     fn block_bytes(&self) -> u64 {
         D::block_bytes(self)
+    }
+
+    fn stamp(&self, name: &str) -> Option<FileStamp> {
+        D::stamp(self, name)
+    }
+
+    fn reclaim(&mut self) -> io::Result<()> {
+        D::reclaim(self)
     }
 
     fn describe(&self, name: &str) -> String {
@@ -138,4 +162,12 @@ pub trait DiskFile {
     /// # Errors
     /// Those of the system. After a failure, a later success does not cover the earlier writes (F1).
     fn sync_data(&mut self) -> io::Result<()>;
+}
+
+/// The metadata that a write to a file changes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct FileStamp {
+    pub(crate) inode: u64,
+    pub(crate) size_bytes: u64,
+    pub(crate) modified: SystemTime,
 }

@@ -234,6 +234,17 @@ pub enum WriteError {
         /// The limit.
         limit_bytes: usize,
     },
+    /// The directory is no longer the one that was opened, or another server writes to it.
+    #[error(
+        "the data directory {path} has changed under the running node: {what}; put the node's own directory there, and \
+         start it again"
+    )]
+    Replaced {
+        /// The directory.
+        path: String,
+        /// What has happened to it.
+        what: String,
+    },
     /// An earlier write failed, so no more writes are accepted (F1).
     #[error("an earlier write failed, and the on-disk state is unknown; restart the server to recover it")]
     Stopped,

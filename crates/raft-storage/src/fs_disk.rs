@@ -2,14 +2,14 @@
 
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io;
-use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
+use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError, RwLock};
 
 use rustix::io::Errno;
 
 use crate::direct::DirectWriter;
-use crate::disk::{Disk, DiskFile};
+use crate::disk::{Disk, DiskFile, FileStamp};
 use crate::error::{OpenError, cannot_use};
 use crate::lock::Lock;
 use crate::platform;
@@ -24,11 +24,17 @@ const UNKNOWN_BLOCK_BYTES: u64 = 4096;
 #[derive(Clone, Debug)]
 pub struct FsDisk {
     directory: PathBuf,
-    /// The open directory, so that it can be synced even if the process has too many open files.
-    handle: Arc<File>,
+    /// Replaced only if the directory was deleted.
+    opened: Arc<RwLock<Opened>>,
     access: Access,
     block_bytes: u64,
-    _lock: Arc<Lock>,
+}
+
+#[derive(Debug)]
+struct Opened {
+    /// The open directory, so that it can be synced even if the process has too many open files.
+    handle: File,
+    _lock: Lock,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -64,16 +70,43 @@ impl FsDisk {
     fn locked(directory: PathBuf, access: Access, lock: Lock) -> Result<Self, OpenError> {
         let handle = File::open(&directory).map_err(cannot_use("open", &directory))?;
         let block_bytes = platform::physical_block_bytes(&handle).unwrap_or(UNKNOWN_BLOCK_BYTES);
-        Ok(Self { directory, handle: Arc::new(handle), access, block_bytes, _lock: Arc::new(lock) })
+        let opened = Arc::new(RwLock::new(Opened { handle, _lock: lock }));
+        Ok(Self { directory, opened, access, block_bytes })
+    }
+
+    /// Takes the place of the deleted directory, unless other files are there by now.
+    fn recreate(&self) -> io::Result<()> {
+        let mut opened = self.opened.write().unwrap_or_else(PoisonError::into_inner);
+        // Another thread may have been faster.
+        if opened.handle.metadata()?.nlink() > 0 {
+            return Ok(());
+        }
+
+        // Without its parent, the volume may be gone.
+        let parent = self.directory.parent().filter(|parent| !parent.as_os_str().is_empty());
+        if parent.is_some_and(|parent| !parent.is_dir()) {
+            return Err(io::Error::other("it was deleted together with its parent"));
+        }
+
+        create_durably(&self.directory)?;
+        if !self.list()?.is_empty() {
+            return Err(io::Error::other("it was deleted, and another directory is in its place"));
+        }
+
+        let lock = Lock::exclusive(&self.directory).map_err(io::Error::other)?;
+        let handle = File::open(&self.directory)?;
+        *opened = Opened { handle, _lock: lock };
+        Ok(())
     }
 
     fn path(&self, name: &str) -> PathBuf {
         self.directory.join(name)
     }
 
-    fn check_writable(&self) -> io::Result<()> {
+    /// Names are changed by their paths, which must still lead into the directory that was opened.
+    fn check_writable(&mut self) -> io::Result<()> {
         match self.access {
-            Access::ReadWrite => Ok(()),
+            Access::ReadWrite => self.reclaim(),
             Access::ReadOnly => Err(io::Error::new(io::ErrorKind::PermissionDenied, "opened for reading only")),
         }
     }
@@ -156,7 +189,26 @@ impl Disk for FsDisk {
 
     fn sync_directory(&mut self) -> io::Result<()> {
         self.check_writable()?;
-        sync_directory(&self.handle)
+        sync_directory(&self.opened.read().unwrap_or_else(PoisonError::into_inner).handle)
+    }
+
+    fn stamp(&self, name: &str) -> Option<FileStamp> {
+        let metadata = fs::metadata(self.path(name)).ok()?;
+        Some(FileStamp { inode: metadata.ino(), size_bytes: metadata.len(), modified: metadata.modified().ok()? })
+    }
+
+    fn reclaim(&mut self) -> io::Result<()> {
+        let opened = self.opened.read().unwrap_or_else(PoisonError::into_inner).handle.metadata();
+        // A passing error proves nothing, and a lasting one fails the next write.
+        let Ok(opened) = opened else { return Ok(()) };
+
+        match fs::metadata(&self.directory) {
+            Ok(found) if (found.dev(), found.ino()) == (opened.dev(), opened.ino()) => Ok(()),
+            Err(error) if error.kind() != io::ErrorKind::NotFound => Ok(()),
+            Ok(_) | Err(_) if opened.nlink() == 0 => self.recreate(),
+            Ok(_) => Err(io::Error::other("another directory or volume is in its place")),
+            Err(_) => Err(io::Error::other("it was moved, or its volume was unmounted")),
+        }
     }
 
     fn block_bytes(&self) -> u64 {

@@ -24,6 +24,7 @@ use crate::log::replay::ReplayedLog;
 use crate::log::salvage::{MAX_POSSIBLE_INDEX, SalvagedLog};
 use crate::log::segment;
 use crate::log::stream::{LOADED_BYTES, LogStream};
+use crate::outdated;
 use crate::snapshot::{DAMAGED_SUFFIX, Snapshots};
 
 /// What a stopped server's directory holds.
@@ -150,6 +151,10 @@ pub fn survey_from<D: Disk>(
     let disk = &mut disk;
     let slot = if_readable(hard_state::read(disk))?.flatten();
     let identity = find_identity(disk, slot, slot.is_none())?;
+    // After a rollback, the hard state says nothing about how far the server had come.
+    let is_outdated = outdated::is_marked(&directory::list(disk)?);
+    let slot = slot.filter(|_| !is_outdated);
+
     let formation = if_readable(formation::read(disk, identity))?.flatten();
     let salvaged = SalvagedLog::read_from(disk, first_loaded)?;
     let readable = salvaged.fragments.iter().filter_map(Fragment::indices).collect();
@@ -171,7 +176,7 @@ pub fn survey_from<D: Disk>(
         identity,
         formation,
         hard_state,
-        is_whole: are_intact && log.is_ok_and(|(contents, _)| contents.hard_state.floor.is_none()),
+        is_whole: are_intact && !is_outdated && log.is_ok_and(|(contents, _)| contents.hard_state.floor.is_none()),
         snapshots,
         set_aside,
         stretches: salvaged.fragments.into_iter().map(Fragment::into_loaded).collect(),

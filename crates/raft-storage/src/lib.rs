@@ -84,6 +84,7 @@ pub mod mem_disk;
 #[cfg(unix)]
 mod new_cluster;
 mod options;
+mod outdated;
 mod platform;
 mod repair;
 mod retention;
@@ -92,6 +93,8 @@ mod snapshot;
 mod storage;
 mod voted_disk;
 
+#[doc(hidden)]
+pub use disk::FileStamp;
 pub use disk::{Disk, DiskFile};
 pub use error::{Corruption, OpenError, SnapshotError, WriteError};
 pub use formation::Formation;
@@ -113,12 +116,14 @@ pub use log::stream::LogStream;
 pub use log::writer::MIN_SEGMENT_BYTES;
 pub use mem_disk::{MemDisk, Unsynced};
 pub use options::{Options, RandomSource};
+#[doc(hidden)]
+pub use outdated::{mark_outdated, renounce_identity};
 pub use repair::discard_snapshot;
 #[doc(hidden)]
 pub use retention::Retention;
 pub use snapshot::{MAX_SNAPSHOT_CHUNK_BYTES, SnapshotPiece, SnapshotPlace, SnapshotReader, SnapshotWriter, Snapshots};
 #[doc(hidden)]
-pub use storage::LoadLimits;
+pub use storage::{FileCheck, LoadLimits};
 pub use storage::{Recovered, Storage};
 pub use voted_disk::VotedDisks;
 

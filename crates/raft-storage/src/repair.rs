@@ -29,7 +29,7 @@ use crate::log::segment::{LogEnd, SegmentHeader, Unit};
 use crate::options::Options;
 use crate::small_file::{remove_if_no_room, sync_names};
 use crate::snapshot::{self, DAMAGED_SUFFIX, Snapshots};
-use crate::{ballast, identity_file};
+use crate::{ballast, identity_file, outdated};
 
 /// How often a directory is read until it is readable: twice for each kind of file that can be corrupt.
 const MAX_READINGS: usize = 8;
@@ -175,6 +175,10 @@ fn reinitialise<D: Disk>(
     };
     HardStateFile::remove(disk)?;
     let names = directory::list(disk)?;
+    if outdated::is_marked(&names) {
+        outdated::unmark(disk)?;
+    }
+
     let snapshots: Vec<String> = names.into_iter().filter(|name| snapshot::is_snapshot(name)).collect();
     let number = salvaged.last_segment + 2;
     let start = LogEnd { batch: salvaged.last_batch, ..LogEnd::default() };

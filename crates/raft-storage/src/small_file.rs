@@ -87,7 +87,7 @@ impl SmallFile {
         Ok(found)
     }
 
-    fn copy_name(&self) -> String {
+    pub(crate) fn copy_name(&self) -> String {
         format!("{}{COPY_SUFFIX}", self.name)
     }
 

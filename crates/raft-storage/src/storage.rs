@@ -1,9 +1,14 @@
 //! The entry point: opens a data directory, and writes to it (rules 1 to 5).
 
+mod file_check;
+
 use std::fmt;
+use std::io::ErrorKind;
 
 use raft_core::{Entry, HardState, Incarnation, LogIndex, LogPosition, Payload, Snapshot, Write};
 
+use self::file_check::Expected;
+pub use self::file_check::FileCheck;
 use crate::ballast::{self, Ballast};
 use crate::directory::{self, Directory};
 use crate::disk::Disk;
@@ -16,6 +21,7 @@ use crate::log::salvage::SalvagedLog;
 use crate::log::segment;
 use crate::log::writer::{LogWriter, WriterContext};
 use crate::options::{Options, RandomSource};
+use crate::outdated;
 use crate::retention::Retention;
 use crate::small_file::{TEMPORARY_SUFFIX, remove_file, sync_names};
 use crate::snapshot::{self, DAMAGED_SUFFIX, Snapshots};
@@ -64,6 +70,8 @@ pub struct Storage<D: Disk> {
     random: RandomSource,
     ballast: Ballast,
     retention: Retention,
+    expected: Expected,
+    is_outdated: bool,
     is_always_aligned: bool,
     /// After a failed write the on-disk state is unknown, so every later call fails (F1).
     has_failed: bool,
@@ -165,6 +173,8 @@ impl<D: Disk> Storage<D> {
             random: options.random,
             ballast: Ballast::new(segment_size_bytes),
             retention: Retention::default(),
+            expected: Expected::after(recovered.base.index),
+            is_outdated: outdated::is_marked(&names),
             is_always_aligned: false,
             has_failed: false,
         };
@@ -265,6 +275,10 @@ impl<D: Disk> Storage<D> {
     /// # Panics
     /// If the entries do not follow the end of the log, which is a bug in the protocol.
     pub fn append(&mut self, writes: &[Write]) -> Result<(), WriteError> {
+        for base in writes.iter().filter_map(|write| write.restart_after) {
+            self.expected.require_snapshot(base.index);
+        }
+
         self.growing(|storage| {
             // Before anything that older programs cannot read.
             storage.raise_feature_level_for(writes)?;
@@ -307,6 +321,7 @@ impl<D: Disk> Storage<D> {
             let (log, context) = storage.log_and_context();
             log.rewrite(context, base, entries)
         })?;
+        self.expected = Expected::after(base.index);
         if self.hard_state.durable().hard_state.floor.is_some() {
             // Other servers may miss entries of an earlier log.
             return Ok(());
@@ -320,6 +335,12 @@ impl<D: Disk> Storage<D> {
     /// [`WriteError`]. Unless it is [`WriteError::NoSpace`], the process must stop.
     pub fn check_small_files(&mut self) -> Result<(), WriteError> {
         self.growing(Self::renew_small_files)
+    }
+
+    /// Whether the directory was [marked as outdated](crate::mark_outdated) before it was opened.
+    #[doc(hidden)]
+    pub const fn is_outdated(&self) -> bool {
+        self.is_outdated
     }
 
     fn renew_small_files(&mut self) -> Result<(), WriteError> {
@@ -347,6 +368,7 @@ impl<D: Disk> Storage<D> {
     /// [`WriteError`]. The process must stop.
     pub fn compact(&mut self, through: LogIndex) -> Result<(), WriteError> {
         let kept_bytes = if self.has_space() { self.retention.size_bytes() } else { 0 };
+        self.expected.require_snapshot(through);
         self.guarded(|storage| {
             storage.log.compact(through);
             storage.log.remove_compacted(&mut storage.disk, kept_bytes)
@@ -399,6 +421,8 @@ impl<D: Disk> Storage<D> {
                     Err(WriteError::NoSpace { .. }) if storage.ballast.is_there() => {
                         storage.ballast.release(&mut storage.disk)?;
                     }
+                    // The new file was deleted before it had its name, so nothing has changed.
+                    Err(WriteError::Io { action: "rename", source, .. }) if source.kind() == ErrorKind::NotFound => {}
                     outcome => return outcome,
                 }
             }
@@ -414,6 +438,11 @@ impl<D: Disk> Storage<D> {
         self.has_failed = true;
         let changed = change(self);
         self.has_failed = !matches!(changed, Ok(()) | Err(WriteError::NoSpace { .. }));
+
+        // A directory that is no longer in its place explains the failure better.
+        if self.has_failed {
+            self.reclaim()?;
+        }
         changed
     }
 }

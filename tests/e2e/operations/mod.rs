@@ -3,6 +3,7 @@
 mod archive;
 mod backups;
 mod big_and_slow;
+mod changed_disks;
 mod clocks;
 mod configuration_file;
 mod dev;
@@ -24,6 +25,7 @@ mod probes_and_metrics;
 mod repairs;
 mod resource_limits;
 mod revert_from_backup;
+mod revert_safety;
 mod shared_port;
 mod signals;
 mod sites;

@@ -72,6 +72,8 @@ pub(crate) struct Node {
     /// The next start reads a wrong sector at its n-th read.
     pub(crate) misdirect: u64,
     pub(crate) disk_state: DiskState,
+    /// Whether files were deleted, and neither written again nor missed by a start since.
+    pub(crate) lacks_files: bool,
     /// A start from a corrupt disk failed half-way: it may have repaired what it found, so that the next one finds nothing.
     pub(crate) may_be_mended: bool,
     /// The ID of its disk at the last start.
@@ -245,6 +247,7 @@ impl Node {
             interruption: None,
             misdirect: 0,
             disk_state: DiskState::Sound,
+            lacks_files: false,
             may_be_mended: false,
             disk_id: None,
             restored_revision: Revision(0),

@@ -204,6 +204,12 @@ pub(crate) enum FaultKind {
     Wipe,
     /// A server's machine is cut off, assumed dead and replaced; then its address leads to either.
     Twins,
+    /// Files are deleted under a running server.
+    DeleteFiles,
+    /// A server's disk is copied, and later rolled back to that copy.
+    RollBack,
+    /// A copy of a server's disk is started beside it.
+    Clone,
     /// No fault: the operator transfers the leadership.
     Transfer,
     /// No fault: a server, mostly the leader, shuts down gracefully and starts again.
@@ -302,6 +308,7 @@ impl Scenario {
         let twin = draw_twins(&mut Random::new(seed, 12), nodes, &mut faults);
         if twin.is_none() {
             faults.extend(draw_moves(&mut Random::new(seed, 61)));
+            faults.extend(draw_accidents(&mut Random::new(seed, 70)));
         }
         let clients = usize::try_from(random.between(4, 8)).unwrap_or(4);
         let operations = operations.unwrap_or_else(|| random.between(1_000, 1_200));
@@ -510,6 +517,21 @@ fn draw_moves(random: &mut Random) -> Vec<PlannedFault> {
         let kind = if random.chance(700) { FaultKind::Move } else { FaultKind::Typo };
         let at = random.between(SECONDS, SAFETY_PHASE - SECONDS);
         let lasts = random.between(100 * MILLIS, 3 * SECONDS);
+        faults.push(PlannedFault { at, lasts, kind, choice: random.bits() });
+    }
+
+    faults
+}
+
+/// In a quarter of the runs, people and hypervisors handle the disks.
+fn draw_accidents(random: &mut Random) -> Vec<PlannedFault> {
+    let count = if random.chance(250) { random.between(1, 6) } else { 0 };
+    let mut faults = Vec::new();
+
+    for _ in 0..count {
+        let kind = random.pick(&[FaultKind::DeleteFiles, FaultKind::RollBack, FaultKind::Clone]);
+        let at = random.between(SECONDS, SAFETY_PHASE - SECONDS);
+        let lasts = random.between(100 * MILLIS, 5 * SECONDS);
         faults.push(PlannedFault { at, lasts, kind, choice: random.bits() });
     }
 

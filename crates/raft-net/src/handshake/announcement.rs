@@ -5,7 +5,7 @@
 //! announce nothing, so every handshake that the first release accepts stays valid.
 
 use bytes::Bytes;
-use serde::{Serialize, de::DeserializeOwned};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use crate::frame::{Frame, FrameKind};
 
@@ -31,13 +31,38 @@ pub struct Announcement {
     /// that arrive while it stores an earlier one.
     #[doc(hidden)]
     pub link_version: u32,
+    /// A random number of the process. Two processes on copies of one disk can have the same incarnation.
+    #[doc(hidden)]
+    pub process: Option<u64>,
+    /// What the sender has heard from the disk in `to_disk`.
+    #[doc(hidden)]
+    pub promises: Promises,
+}
+
+/// What a peer has heard from a disk. A disk that has less has been rolled back, or is a copy.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Promises {
+    /// Its latest start.
+    pub incarnation: u64,
+    /// Its latest term.
+    pub term: u64,
+    /// Its vote in that term, if the peer knows it.
+    pub vote: Option<u64>,
+    /// The term and the index of the last committed entry that it has stored.
+    pub stored: (u64, u64),
 }
 
 /// The last fields are omitted while they have their defaults, so the bytes of earlier releases stay the same.
 impl Serialize for Announcement {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let first = (self.feature_level, self.to_disk, self.raise_to);
-        match (self.accepts_plaintext, self.leader_priority, self.is_invitation, self.link_version) {
+        let later = (self.accepts_plaintext, self.leader_priority, self.is_invitation, self.link_version);
+        if self.process.is_some() {
+            return (first, later, self.process, self.promises).serialize(serializer);
+        }
+
+        match later {
             (false, None, false, 0) => first.serialize(serializer),
             (true, None, false, 0) => (first, true).serialize(serializer),
             (accepts_plaintext, priority, false, 0) => (first, accepts_plaintext, priority).serialize(serializer),
@@ -59,6 +84,8 @@ impl Announcement {
             leader_priority: None,
             is_invitation: false,
             link_version: 0,
+            process: None,
+            promises: Promises { incarnation: 0, term: 0, vote: None, stored: (0, 0) },
         }
     }
 
@@ -95,6 +122,8 @@ impl Announcement {
             leader_priority: next_field(&mut bytes),
             is_invitation: next_field(&mut bytes),
             link_version: next_field(&mut bytes),
+            process: next_field(&mut bytes),
+            promises: next_field(&mut bytes),
         }
     }
 }
@@ -130,6 +159,12 @@ mod tests {
         let versioned = Announcement { link_version: 1, ..whole };
         assert_eq!(postcard::to_allocvec(&versioned).unwrap(), [0xAC, 0x02, 1, 7, 1, 2, 0, 0, 0, 1]);
         assert_eq!(Announcement::read(&[0xAC, 0x02, 1, 7, 1, 2, 0, 0, 0, 1]), versioned);
+
+        let promises = Promises { incarnation: 2, term: 3, vote: Some(4), stored: (3, 5) };
+        let witnessing = Announcement { process: Some(9), promises, ..versioned };
+        let bytes = [0xAC, 0x02, 1, 7, 1, 2, 0, 0, 0, 1, 1, 9, 2, 3, 1, 4, 3, 5];
+        assert_eq!(postcard::to_allocvec(&witnessing).unwrap(), bytes);
+        assert_eq!(Announcement::read(&bytes), witnessing);
     }
 
     #[test]

@@ -176,4 +176,13 @@ pub enum HandshakeRefusal {
     /// The server has not recovered its state yet.
     #[error("it is starting; retry, or use another node")]
     Starting,
+    /// Another process with the dialer's disk is connected.
+    #[error(
+        "another process of node {id} with the same disk ID is still connected; if that lasts, the node runs twice on \
+         copies of one data directory, and the copy must be stopped"
+    )]
+    RunsTwice {
+        /// The node ID.
+        id: u64,
+    },
 }

@@ -19,7 +19,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio_util::codec::{Framed, FramedParts};
 
-pub use self::announcement::Announcement;
+pub use self::announcement::{Announcement, Promises};
 pub use self::error::{AcceptError, ConnectError, HandshakeError, OtherProtocol};
 pub use self::message::{HandshakeRefusal, Hello, LinkKind, PROTOCOL_VERSIONS, PeerHello, Role, VersionRange, Welcome};
 use crate::frame::{Frame, FrameCodec, FrameKind};

@@ -151,6 +151,7 @@ pub(crate) fn refusals() -> Vec<HandshakeRefusal> {
         HandshakeRefusal::CertificateRequired,
         HandshakeRefusal::PeerCertificateRequired,
         HandshakeRefusal::Starting,
+        HandshakeRefusal::RunsTwice { id: 3 },
     ]
 }
 

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use raft_core::Write;
-use raft_storage::{Disk, Storage, WriteError};
+use raft_storage::{Disk, FileCheck, Storage, WriteError};
 
 use crate::disk::jobs::{DiskCompletion, DiskJob};
 
@@ -86,6 +86,21 @@ impl DiskQueue {
         storage.mark_idle()?;
         self.note_space(storage, &mut done);
         Ok(done)
+    }
+
+    /// Checks the directory: see [`Storage::check_files`]. Writing files again may fill the disk, which is reported in `done`.
+    ///
+    /// # Errors
+    /// Like [`DiskQueue::run_jobs`].
+    #[doc(hidden)]
+    pub fn check_files<D: Disk>(
+        &mut self,
+        storage: &mut Storage<D>,
+        done: &mut Vec<DiskCompletion>,
+    ) -> Result<FileCheck, WriteError> {
+        let check = storage.check_files()?;
+        self.note_space(storage, done);
+        Ok(check)
     }
 
     fn work<D: Disk>(&mut self, storage: &mut Storage<D>, done: &mut Vec<DiskCompletion>) -> Result<(), WriteError> {

@@ -120,6 +120,9 @@ const fn is_warning(event: &NodeEvent) -> bool {
         | NodeEvent::EntriesBlocked { .. }
         | NodeEvent::LogNotRead { .. }
         | NodeEvent::EntryUnreadable { .. }
+        | NodeEvent::FileLost { .. }
+        | NodeEvent::FilesForbidden { .. }
+        | NodeEvent::DiskOutdated { .. }
         | NodeEvent::DamageFound { .. }
         | NodeEvent::DamageMended { .. }
         | NodeEvent::SnapshotNotTaken { .. }
@@ -127,6 +130,7 @@ const fn is_warning(event: &NodeEvent) -> bool {
         | NodeEvent::SnapshotNotRead { .. } => true,
         NodeEvent::WaitsForMembers { .. }
         | NodeEvent::Formed { .. }
+        | NodeEvent::FilesIntact
         | NodeEvent::AsksToJoin { .. }
         | NodeEvent::Moved { .. }
         | NodeEvent::PrefersLeader { .. }

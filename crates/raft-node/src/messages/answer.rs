@@ -87,7 +87,7 @@ pub enum Failure {
     #[error("no leader is known, or this node's state is unusable; retry, and check the status of the nodes")]
     NoLeader,
     /// The server is not the leader, or no longer. Nothing was done.
-    #[error("the request did not reach the leader; retry, and send a change of members to the leader itself")]
+    #[error("the request did not reach the leader; retry, or send it to the leader itself")]
     NotLeader,
     /// The leader changed with the command in its log: it may have been applied.
     #[error("the leader changed while the command was in progress; it may have been applied")]

@@ -2,11 +2,12 @@
 //! forwarded, which earlier releases ignore.
 
 use bytes::Bytes;
+use raft_net::Promises;
 use serde::{Deserialize, Serialize};
 
 use super::peer::PeerMessage;
 
-const EXTENSION_ID: u64 = u64::MAX;
+pub(crate) const EXTENSION_ID: u64 = u64::MAX;
 
 /// New variants are appended.
 #[derive(Debug, Serialize, Deserialize)]
@@ -31,6 +32,12 @@ pub(crate) enum Extension {
     NextPart {
         id: u64,
         offset: usize,
+    },
+    /// Sent once a second: the last committed entry on the sender's disk, and what the sender has heard from the receiver's.
+    Testimony {
+        stored: (u64, u64),
+        to_disk: u128,
+        promises: Promises,
     },
 }
 

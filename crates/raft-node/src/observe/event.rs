@@ -121,6 +121,25 @@ pub enum NodeEvent {
         /// The minimum recovery point, if entries may be missing.
         floor: Option<LogPosition>,
     },
+    /// A file was deleted or replaced under the running node, which writes its files again.
+    FileLost {
+        /// One of the files.
+        path: String,
+    },
+    /// The node may no longer open its files.
+    FilesForbidden {
+        /// The data directory.
+        path: String,
+    },
+    /// The data directory is complete again.
+    FilesIntact,
+    /// The data directory has forgotten something that a peer has heard from it. The node no longer votes or acknowledges.
+    DiskOutdated {
+        /// The peer.
+        witness: NodeId,
+        /// What it has heard.
+        evidence: String,
+    },
     /// The disk is full: writes are rejected.
     DiskFull,
     /// The disk has space again.
@@ -313,6 +332,10 @@ impl std::fmt::Display for NodeEvent {
             Self::DamageFound { damage } => write!(f, "{damage}; found by scrubbing, rewriting from memory"),
             Self::DamageMended { damage, floor: None } => write!(f, "{damage}; repaired, no entries are missing"),
             Self::DamageMended { damage, floor: Some(floor) } => write!(f, "{damage}; repaired: entries up to {floor} may be missing; fetching them from peers"),
+            Self::FileLost { path } => write!(f, "{path} was deleted or replaced under the running node, which is writing its files again; do not stop the node before they are complete, and keep clean-up jobs out of its data directory"),
+            Self::FilesForbidden { path } => write!(f, "the node may no longer open the files in {path}, and will stop when it needs a new one; restore their owner and permissions"),
+            Self::FilesIntact => f.write_str("the data directory is complete again"),
+            Self::DiskOutdated { witness, evidence } => write!(f, "{witness} knows that {evidence}: {}", Trouble::DiskOutdated),
             Self::DiskFull => f.write_str(
                 "disk full: rejecting writes until the ballast file fits again; free some space, no restart needed",
             ),

@@ -17,6 +17,8 @@ pub enum Trouble {
     Restoring,
     /// Its disk has lost entries, which only another member can supply.
     LogIncomplete,
+    /// Its disk has forgotten votes or entries, because it was rolled back or is a copy.
+    DiskOutdated,
     /// The nodes with its version of an [`App`](crate::App) have different states, and no majority agrees on one.
     StatesDiffer,
     /// It knows no leader.
@@ -46,6 +48,10 @@ impl fmt::Display for Trouble {
             Self::LogIncomplete => f.write_str(
                 "the disk has lost entries, which no member has supplied yet; start the stopped members, or use \
                  `recover` if all are running",
+            ),
+            Self::DiskOutdated => f.write_str(
+                "the data directory was rolled back or is an old copy, so the node does not vote, and rejoins as a new \
+                 disk once there is a leader; start all other members, or stop this node if it is a clone",
             ),
             Self::StatesDiffer => f.write_str(
                 "the nodes have different states, so reads are refused and the feature level stays; after an upgrade, roll back and \

@@ -105,6 +105,10 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     fn send(&mut self, to: NodeId, message: Message) {
+        if self.witness.is_outdated() {
+            return;
+        }
+
         self.shared.counters.messages_sent += 1;
         let entry_at_floor = self.log_repair.entry_at_floor(&self.shared, &message);
         self.shared.send(to, PeerMessage::Raft(message));

@@ -128,7 +128,9 @@ impl<M: StateMachine, W> Replica<M, W> {
         let lag = self.shared.apply_lag.at(now);
         let commit_lag = self.catch_ups.commit_lag.at(now);
 
-        if self.is_restoring() {
+        if self.witness.is_outdated() {
+            Some(Trouble::DiskOutdated)
+        } else if self.is_restoring() {
             Some(Trouble::Restoring)
         } else if self.is_recovering() && self.leader().is_none() {
             Some(Trouble::LogIncomplete)

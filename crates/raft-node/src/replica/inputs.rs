@@ -7,6 +7,7 @@ use bytes::Bytes;
 use raft_core::{ClusterId, LogIndex, NodeId, PeerIdentity, Term};
 use raft_net::peer::SendError;
 use raft_net::{Announcement, LinkKind, Welcome};
+use raft_storage::FileCheck;
 
 use super::{Claim, Inquiry, LogReadDone, MemberRequest};
 use crate::disk::jobs::{DiskCompletion, MachineDone, SnapshotDone};
@@ -76,6 +77,8 @@ pub enum Request {
 pub enum Completion<M> {
     /// From the log's writer. Recordings show how long its batch `took`, if that was measured.
     Disk { done: DiskCompletion, took: Option<Duration> },
+    /// From the log's writer too, which checks the directory about once a second.
+    FileCheck(FileCheck),
     /// From the worker for snapshots.
     Snapshot(SnapshotDone<M>),
     /// From the log's reader.

@@ -42,6 +42,7 @@ mod state_machine;
 mod status;
 mod succession;
 mod vetting;
+mod witness;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -83,6 +84,8 @@ use self::state_check::StateCheck;
 pub use self::status::{MemberStatus, Status};
 use self::succession::Succession;
 use self::vetting::Vetting;
+use self::witness::Witness;
+pub(crate) use self::witness::Witnessed;
 use crate::disk::jobs::{DiskCompletion, DiskJob, MachineDone, MachineJob, SnapshotDone, SnapshotJob};
 use crate::machine::{Need, StateMachine};
 use crate::messages::answer::{Answer, Failure};
@@ -164,6 +167,7 @@ pub struct Replica<M: StateMachine, W> {
     priorities: Priorities,
     succession: Succession,
     health: Health,
+    pub(crate) witness: Witness,
     /// Tells the storage which disks this server's votes are for.
     voted_disks: Option<VotedDisks>,
     /// How much more work may be applied in this iteration.
@@ -248,6 +252,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
 
         self.membership.tick(&mut self.shared);
+        self.witness.tick(&mut self.shared);
 
         // Another leader would wait for the old disk all over again.
         let may_move = !self.membership.is_about_to_replace_a_disk(now);
@@ -319,6 +324,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         let commit = self.shared.raft().map_or(LogIndex(0), Raft::commit_index);
         self.shared.apply_lag.observe(now, self.shared.applied, commit);
 
+        self.witness.note_commits(&self.shared);
         self.membership.log_state(&mut self.shared);
         self.answer_requests();
 
@@ -341,6 +347,11 @@ impl<M: StateMachine, W> Replica<M, W> {
     pub(crate) fn handle_completion(&mut self, completion: Completion<M>) {
         match completion {
             Completion::Disk { done, took } => self.handle_disk_done(done, took),
+            Completion::FileCheck(check) => {
+                if self.scrubbing.handle_file_check(&mut self.shared, check) {
+                    self.snapshots.require_unless_in_progress(self.shared.applied);
+                }
+            }
             Completion::Snapshot(done) => self.handle_snapshot_done(done),
             Completion::LogRead(done) => self.handle_log_read_done(done),
             Completion::Machine(MachineDone::Returned(returned)) => self.handle_returned(returned),

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use raft_core::{Body, ClusterId, Input, LogIndex, Message, NodeId};
+use raft_core::{Body, ClusterId, DiskId, Input, LogIndex, Message, NodeId};
 use raft_net::LinkKind;
 use raft_net::peer::SendError;
 
@@ -25,7 +25,8 @@ impl<M: StateMachine, W> Replica<M, W> {
             PeerEvent::SendFailed { to, message, why } => self.handle_lost_message(to, &message, why),
 
             PeerEvent::Announced { from, announced } => {
-                self.membership.note_announced(&mut self.shared, from, announced)
+                self.witness.handle_announced(&mut self.shared, from, &announced);
+                self.membership.note_announced(&mut self.shared, from, announced);
             }
             PeerEvent::Reached(process) => self.handle_reached(process),
             PeerEvent::LinkUp { peer, link, client_address } => {
@@ -39,6 +40,8 @@ impl<M: StateMachine, W> Replica<M, W> {
                 if link == LinkKind::Bulk {
                     self.requests.fail_forwarded(&mut self.shared, peer);
                     self.shared.step(Input::Unreachable { peer });
+                } else {
+                    self.witness.handle_link_down(peer);
                 }
             }
             PeerEvent::Gone { peer } => {
@@ -76,20 +79,14 @@ impl<M: StateMachine, W> Replica<M, W> {
 
         shared.record(Observation::Received(from.id, &message));
         if let Some(extension) = Extension::from_message(&message) {
-            return self.handle_extension(from.id, extension);
+            return self.handle_extension(from, extension);
         }
 
         match message {
             PeerMessage::Raft(Message { body: Body::AppendEntries { entries, .. }, .. })
             | PeerMessage::Before { entries }
                 if self.membership.is_beyond_support(&entries) => {}
-            PeerMessage::Raft(message) => {
-                if let Body::AppendEntries { commit, .. } = message.body {
-                    self.catch_ups.note_leader_log(message.term, commit);
-                }
-                let PeerIdentity { id, disk, incarnation } = from;
-                shared.step(Input::Message { from: id, disk, incarnation, message });
-            }
+            PeerMessage::Raft(message) => self.handle_raft_message(from, message),
             PeerMessage::Formation(state) => match &mut self.forming {
                 Some(forming) => forming.handle(shared, from, state, draw),
                 None => formation::answer_unformed(shared, from.id, &state),
@@ -144,6 +141,19 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
     }
 
+    fn handle_raft_message(&mut self, from: PeerIdentity, message: Message) {
+        if !self.witness.admits(&self.shared, from, &message.body) {
+            return;
+        }
+        if let Body::AppendEntries { commit, .. } = message.body {
+            self.catch_ups.note_leader_log(message.term, commit);
+        }
+
+        self.witness.note_message(&self.shared, from, &message);
+        let PeerIdentity { id, disk, incarnation } = from;
+        self.shared.step(Input::Message { from: id, disk, incarnation, message });
+    }
+
     fn handle_compare_state(&mut self, from: PeerIdentity, index: LogIndex) {
         let Some(leadership) = self.leadership().filter(|leadership| leadership.leader == from.id) else { return };
         self.catch_ups.note_leader_log(leadership.term, index);
@@ -153,7 +163,8 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
     }
 
-    fn handle_extension(&mut self, from: NodeId, extension: Extension) {
+    fn handle_extension(&mut self, sender: PeerIdentity, extension: Extension) {
+        let from = sender.id;
         let shared = &mut self.shared;
 
         match extension {
@@ -162,6 +173,11 @@ impl<M: StateMachine, W> Replica<M, W> {
                 shared.send(from, Extension::Vetted { id, objection }.to_message());
             }
             Extension::Vetted { id, objection } => self.vetting.handle_answer(shared, id, objection),
+
+            Extension::Testimony { stored, to_disk, promises } => {
+                self.witness.note_stored(sender, stored);
+                self.witness.compare(shared, from, DiskId(to_disk), promises);
+            }
 
             Extension::NextPart { id, offset } => self.large_replies.send_part(shared, (from, id), offset),
             Extension::ReplyPart { id, offset, data, is_last } => {
@@ -214,6 +230,7 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     fn handle_reached(&mut self, process: PeerIdentity) {
         self.membership.note_link(process);
+        self.witness.handle_reached(process);
 
         if let Some(Formed { raft, .. }) = &mut self.shared.formed {
             raft.note_link(process);

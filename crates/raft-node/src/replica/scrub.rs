@@ -2,12 +2,13 @@
 //! corruption cannot accumulate in the months between two starts.
 //!
 //! A corrupt snapshot is replaced by a new one. A corrupt log is replaced by an intact snapshot and the entries after it, which
-//! must all be in memory. So nothing more is evicted, and a snapshot is taken of what was.
+//! must all be in memory. So nothing more is evicted, and a snapshot is taken of what was. Files that were deleted are
+//! written again in the same way.
 
 use std::time::Duration;
 
 use raft_core::{Instant, LogIndex, LogPosition};
-use raft_storage::{Corruption, ScrubOutcome};
+use raft_storage::{Corruption, FileCheck, ScrubOutcome};
 
 use super::shared::Shared;
 use crate::disk::jobs::DiskJob;
@@ -25,11 +26,18 @@ pub(super) struct Scrubbing {
     needs_snapshot: bool,
     /// The log is corrupt, and not rewritten yet.
     is_log_corrupt: bool,
+    /// The result of the last check of the directory, so that each is logged once.
+    last_check: FileCheck,
 }
 
 impl Scrubbing {
     pub(super) fn new(now: Instant, interval: Duration) -> Self {
-        Self { next_at: Some(now.after(interval)), needs_snapshot: false, is_log_corrupt: false }
+        Self {
+            next_at: Some(now.after(interval)),
+            needs_snapshot: false,
+            is_log_corrupt: false,
+            last_check: FileCheck::Intact,
+        }
     }
 
     pub(super) const fn wakeup(&self) -> Option<Instant> {
@@ -64,6 +72,27 @@ impl Scrubbing {
         }
         self.next_at = Some(shared.now.after(pause));
         is_snapshot_corrupt
+    }
+
+    /// Handles a check of the directory. Returns whether a new snapshot is needed to replace the latest.
+    pub(super) fn handle_file_check(&mut self, shared: &mut Shared, check: FileCheck) -> bool {
+        let event = match &check {
+            FileCheck::Inconclusive => return false,
+            FileCheck::Intact => NodeEvent::FilesIntact,
+            FileCheck::Forbidden(path) => NodeEvent::FilesForbidden { path: path.clone() },
+            FileCheck::Restored(path) | FileCheck::Lost(path) => NodeEvent::FileLost { path: path.clone() },
+        };
+        let is_lost = matches!(check, FileCheck::Lost(_));
+        if self.last_check != check {
+            self.last_check = check;
+            shared.events.push(event);
+        }
+
+        if is_lost && !self.is_log_corrupt {
+            self.is_log_corrupt = true;
+            self.needs_snapshot = shared.raft().is_some_and(|raft| raft.snapshot().is_some());
+        }
+        is_lost && self.needs_snapshot
     }
 
     /// Handles a new and valid snapshot.

@@ -25,6 +25,7 @@ use super::snapshot::Snapshots;
 use super::state_check::StateCheck;
 use super::succession::Succession;
 use super::vetting::Vetting;
+use super::witness::Witness;
 use super::{APPLY_BUDGET, MAX_EFFORT_PER_ITERATION, Replica};
 use crate::disk::jobs::DiskCompletion;
 use crate::error::StartError;
@@ -100,6 +101,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             priorities: Priorities::default(),
             succession: Succession::default(),
             health: Health::default(),
+            witness: Witness::default(),
             voted_disks: None,
             apply_budget: APPLY_BUDGET,
             stopwatch: None,
@@ -144,6 +146,9 @@ impl<M: StateMachine, W> Replica<M, W> {
             self.shared.events.push(NodeEvent::DamageMended { damage, floor });
         }
 
+        if storage.is_outdated() {
+            self.witness.note_outdated();
+        }
         if !storage.has_space() {
             self.handle_disk_done(DiskCompletion::Full, None);
         }

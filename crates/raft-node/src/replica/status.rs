@@ -87,6 +87,15 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.shared.id()
     }
 
+    /// The random number by which peers recognise this process.
+    pub(crate) const fn process_number(&self) -> u64 {
+        self.shared.config.protocol.seed
+    }
+
+    pub(crate) fn must_renounce_disk(&self) -> bool {
+        self.witness.must_renounce(&self.shared)
+    }
+
     /// The incarnation: which start of its data directory this is.
     pub const fn incarnation(&self) -> raft_core::Incarnation {
         self.shared.config.protocol.incarnation

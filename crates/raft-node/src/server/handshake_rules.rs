@@ -12,7 +12,7 @@ use raft_net::{Announcement, HandshakeRefusal, Hello, LinkKind, PROTOCOL_VERSION
 use crate::machine::StateMachine;
 use crate::machine::feature_levels::FeatureLevels;
 use crate::messages::peer::LINK_VERSION;
-use crate::replica::{Claim, PeerEvent, PeerIdentity, Replica};
+use crate::replica::{Claim, PeerEvent, PeerIdentity, Replica, Witnessed};
 
 /// What a node shows in handshakes, and checks them against.
 #[derive(Clone, Debug)]
@@ -20,6 +20,9 @@ pub struct HandshakeView {
     id: NodeId,
     disk: DiskId,
     incarnation: Incarnation,
+    process: u64,
+    /// What it knows of the disks of its peers.
+    witnessed: Vec<((NodeId, DiskId), Witnessed)>,
     /// The address advertised to clients.
     client_address: String,
     cluster: Option<ClusterId>,
@@ -94,6 +97,8 @@ impl HandshakeView {
             id: replica.id(),
             disk,
             incarnation: replica.incarnation(),
+            process: replica.process_number(),
+            witnessed: Vec::new(),
             client_address,
             cluster: None,
             listed: replica.status().members.iter().map(|member| member.id).collect(),
@@ -133,6 +138,9 @@ impl HandshakeView {
 
         self.invited.clear();
         self.invited.extend(replica.membership.awaited_servers());
+
+        self.witnessed.clear();
+        self.witnessed.extend(replica.witness.disks());
     }
 
     /// Decides on an incoming connection. `is_connected` says whether a disk has an incoming link open.
@@ -162,10 +170,11 @@ impl HandshakeView {
         if let Role::Peer(peer) = &hello.role
             && let Some(from) = identity_of_dialer(peer)
         {
+            self.check_process(from, announced)?;
             events.push(PeerEvent::Announced { from, announced: *announced });
             self.check_announcement(peer.id, announced)?;
             self.check_disk(peer.id, from.disk, is_connected)?;
-            ours.to_disk = self.disk_of(from.id);
+            ours = self.announcement_about(from.id);
         }
 
         Ok((welcome, ours))
@@ -257,6 +266,15 @@ impl HandshakeView {
         (is_other_disk && self.cluster != Some(cluster)).then_some(Claim { cluster, id })
     }
 
+    /// While a link reaches one process of a disk, another one runs on a copy (rule 18). After a restart, the link breaks
+    /// with its next message.
+    fn check_process(&self, from: PeerIdentity, announced: &Announcement) -> Result<(), HandshakeRefusal> {
+        match self.witnessed(from.id, from.disk).linked.zip(announced.process) {
+            Some((linked, process)) if linked != process => Err(HandshakeRefusal::RunsTwice { id: from.id.as_u64() }),
+            Some(_) | None => Ok(()),
+        }
+    }
+
     /// While a member is connected, a process with another disk uses its node ID by mistake.
     fn check_disk(
         &self,
@@ -346,6 +364,7 @@ impl HandshakeView {
         announcement.accepts_plaintext = self.accepts_plaintext;
         announcement.leader_priority = self.leader_priority;
         announcement.link_version = LINK_VERSION;
+        announcement.process = Some(self.process);
         announcement
     }
 
@@ -353,9 +372,29 @@ impl HandshakeView {
     /// the members.
     #[must_use]
     pub fn announcement_to(&self, to: NodeId) -> Announcement {
-        let mut announcement = self.announcement().with_to_disk(self.disk_of(to));
+        let mut announcement = self.announcement_about(to);
         announcement.is_invitation = self.invited.contains(&to);
         announcement
+    }
+
+    /// Names the disk of a member, and what this node has heard from it.
+    fn announcement_about(&self, member: NodeId) -> Announcement {
+        let mut announcement = self.announcement().with_to_disk(self.disk_of(member));
+        if let Some(disk) = announcement.to_disk {
+            announcement.promises = self.witnessed(member, DiskId(disk)).promises;
+        }
+        announcement
+    }
+
+    fn witnessed(&self, id: NodeId, disk: DiskId) -> Witnessed {
+        let found = self.witnessed.iter().find(|(key, _)| *key == (id, disk));
+        found.map(|(_, witnessed)| *witnessed).unwrap_or_default()
+    }
+
+    /// Whether this node's control link is up, and reaches this process.
+    pub(crate) fn is_linked_to(&self, process: PeerIdentity) -> bool {
+        let witnessed = self.witnessed(process.id, process.disk);
+        witnessed.linked.is_some() && witnessed.reached == Some(process)
     }
 
     fn disk_of(&self, member: NodeId) -> Option<u128> {
@@ -403,6 +442,8 @@ mod tests {
             id: id(1),
             disk: DiskId(0xA),
             incarnation: Incarnation(1),
+            process: 5,
+            witnessed: Vec::new(),
             client_address: "h1:1".to_owned(),
             cluster: Some(ClusterId(7)),
             listed: Vec::new(),
@@ -420,6 +461,7 @@ mod tests {
         assert_eq!([2, 3, 4].map(|to| view.announcement_to(id(to)).is_invitation), [false, false, true]);
         let mut of_acceptor = Announcement::of_level(2).with_raise_to(Some(1));
         of_acceptor.link_version = 3;
+        of_acceptor.process = Some(5);
         assert_eq!(view.announcement(), of_acceptor);
         assert_eq!(view.check_announcement(2, &Announcement::of_level(1)), Ok(()));
         let refusal = HandshakeRefusal::BelowFeatureLevel { id: 2, supported: 0, level: 1 };

@@ -36,6 +36,7 @@ mod backup;
 mod cluster;
 mod commands;
 mod connections;
+mod copied_disks;
 mod disk_full;
 mod disk_stalls;
 mod durable;

@@ -56,6 +56,14 @@ impl<D: Disk> WriterContext<'_, D> {
     }
 }
 
+/// The beginning of a batch, by which a file is recognised as the one that was written.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Landmark {
+    pub(crate) segment: u64,
+    pub(crate) offset: u64,
+    pub(crate) bytes: [u8; 32],
+}
+
 /// The open end of the log.
 #[derive(Debug)]
 pub(crate) struct LogWriter<F> {
@@ -76,6 +84,8 @@ pub(crate) struct LogWriter<F> {
     /// Whether the last batch may not be empty. Then an empty one is needed to prove it durable.
     is_unmarked: bool,
     batch: BatchBuilder,
+    /// Of the last batch that this process has written.
+    pub(crate) landmark: Option<Landmark>,
 }
 
 impl<F: DiskFile> LogWriter<F> {
@@ -98,12 +108,18 @@ impl<F: DiskFile> LogWriter<F> {
             changes_done: 0,
             is_unmarked: log.is_unmarked,
             batch: BatchBuilder::default(),
+            landmark: None,
         })
     }
 
     /// Returns the number of the oldest segment.
     pub(crate) fn first_segment(&self) -> u64 {
         self.segments.front().map_or(0, |span| span.number)
+    }
+
+    /// Returns the numbers of the segments that a start would need.
+    pub(crate) fn needed_segments(&self) -> impl Iterator<Item = u64> {
+        self.segments.iter().skip(self.compacted).map(|span| span.number)
     }
 
     /// Appends the log changes of all `writes`; durable on return. They need a single batch, unless they exceed its
@@ -282,6 +298,8 @@ impl<F: DiskFile> LogWriter<F> {
         let path = &self.segment.path;
         self.segment.file.write_at(at, bytes).map_err(cannot_write("write", path.clone()))?;
         self.segment.file.sync_data().map_err(cannot_write("sync", path.clone()))?;
+        let segment = self.segment.header.number;
+        self.landmark = bytes.first_chunk().map(|bytes| Landmark { segment, offset: at, bytes: *bytes });
         self.segment.end = at + size_bytes;
         self.end = LogEnd { batch: number, chain, last_index: self.last_index };
         if self.batch.restarts() {

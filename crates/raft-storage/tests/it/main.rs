@@ -1,6 +1,7 @@
 //! Each file covers one kind of crash or fault.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test that fails may panic")]
 
+mod changed_files;
 mod compaction;
 mod crash_loop;
 mod directory_owner;

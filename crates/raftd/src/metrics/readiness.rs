@@ -81,8 +81,10 @@ pub(super) fn first_failure(node: Result<&NodeSample, &Missing>) -> Option<Strin
     checks(node).into_iter().find_map(|check| check.failure).map(|failure| failure.reason)
 }
 
-fn recovered(NodeSample { status, .. }: &NodeSample) -> Option<Failure> {
-    if status.is_quarantined {
+fn recovered(NodeSample { status, metrics, .. }: &NodeSample) -> Option<Failure> {
+    if metrics.trouble == Some(Trouble::DiskOutdated) {
+        Some(Effect::NoConsensus.because(Trouble::DiskOutdated))
+    } else if status.is_quarantined {
         Some(Effect::Corrupt.because("the state diverged from the majority and is quarantined"))
     } else if status.is_restoring {
         Some(Effect::NoState.because("the state is being restored from the leader's snapshot"))

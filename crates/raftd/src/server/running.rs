@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use raft_node::NodeError;
+use raft_storage::WriteError;
 use tokio_util::sync::DropGuard;
 use tracing::info;
 
@@ -24,6 +26,14 @@ pub(crate) struct Running {
     pub(super) http_threads_guard: DropGuard,
 }
 
+/// A supervisor must not start the node on whatever has taken the place of its directory.
+fn run_error(error: NodeError) -> RunError {
+    if matches!(error, NodeError::Disk(WriteError::Replaced { .. })) {
+        return RunError::directory_refused(error);
+    }
+    RunError::failed(error)
+}
+
 impl Running {
     pub(crate) const fn node(&self) -> &Database {
         &self.node
@@ -35,7 +45,7 @@ impl Running {
         let handle = self.node.handle();
         loop {
             tokio::select! {
-                ended = self.node.ended() => return ended.map_err(RunError::failed),
+                ended = self.node.ended() => return ended.map_err(run_error),
                 Some((stream, caller)) = self.parts.arrivals.recv() => self.node.serve_client(stream, caller),
                 (stream, root) = self.root_socket.accept(&handle) => self.node.serve_client(stream, root),
             }

@@ -43,6 +43,10 @@ pub(crate) async fn serve(
     let (Up::Hello { cluster_id, .. }, _) = timeout(MAX_SILENCE, reader.next()).await?? else {
         return Err(invalid("the first frame is no greeting"));
     };
+    // A node that is starting does not know its cluster yet.
+    if view.borrow().route == Route::Unknown {
+        return Ok(());
+    }
     if cluster_id != view.borrow().cluster_id {
         return Err(invalid("it belongs to another cluster"));
     }

@@ -32,6 +32,8 @@ impl Identity {
                 let processes = nodes.iter().filter(|node| node.id.as_u64() == id && node.process.is_some());
                 processes.count() > 1
             }
+            // The acceptor has not noticed the end of the process before.
+            HandshakeRefusal::RunsTwice { .. } => from.starts > 1,
             _ => false,
         };
         if has_reason || !are_of_one_cluster {

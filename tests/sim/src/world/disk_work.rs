@@ -64,7 +64,7 @@ impl World {
     }
 
     /// Reports finished jobs to the server; if the disk has failed, the server stops. Returns whether it continues.
-    fn disk_says(&mut self, node: usize, done: Result<Vec<DiskCompletion>, WriteError>) -> bool {
+    pub(super) fn disk_says(&mut self, node: usize, done: Result<Vec<DiskCompletion>, WriteError>) -> bool {
         let Ok(done) = done else {
             self.fail_stop(node);
             return false;

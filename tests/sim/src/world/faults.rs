@@ -1,6 +1,7 @@
 //! Faults: each begins at its time, and is reversed when it ends.
 
 use raft_core::{MemberRole, RoleName};
+use raft_storage::MemDisk;
 
 use super::{Event, World};
 use crate::coverage::Count;
@@ -23,6 +24,8 @@ pub(crate) struct FaultReversal {
     filled: Vec<usize>,
     /// The server that loses its power then.
     loses_power: Option<usize>,
+    /// The server whose disk is rolled back then, and the copy.
+    rolls_back: Option<(usize, MemDisk)>,
 }
 
 impl World {
@@ -63,12 +66,7 @@ impl World {
                 self.network.storms += 1;
                 self.reverse_later(index, FaultReversal { is_storm: true, ..FaultReversal::default() }, &fault);
             }
-            FaultKind::Stall => {
-                self.coverage.count(Count::DiskStall);
-                let node = self.leader().filter(|_| choice.chance(500)).unwrap_or(node);
-                let until = self.now + fault.lasts;
-                self.node_mut(node).stalled_until = until;
-            }
+            FaultKind::Stall => self.inject_stall(node, &mut choice, &fault),
             FaultKind::DiskError => {
                 self.coverage.count(Count::DiskError);
                 let calls = choice.below(12);
@@ -107,6 +105,23 @@ impl World {
             FaultKind::Typo => self.inject_typo(node, &mut choice, &fault),
             FaultKind::Upgrade => self.inject_upgrade(&mut choice, &fault),
             FaultKind::Twins => self.inject_twins(),
+            FaultKind::DeleteFiles => self.delete_files(node, &mut choice),
+            FaultKind::RollBack => self.plan_rollback(index, node, &fault),
+            FaultKind::Clone => self.start_clone(node),
+        }
+    }
+
+    fn inject_stall(&mut self, node: usize, choice: &mut Random, fault: &PlannedFault) {
+        self.coverage.count(Count::DiskStall);
+        let node = self.leader().filter(|_| choice.chance(500)).unwrap_or(node);
+        let until = self.now + fault.lasts;
+        self.node_mut(node).stalled_until = until;
+    }
+
+    fn plan_rollback(&mut self, index: usize, node: usize, fault: &PlannedFault) {
+        if self.node(node).disk_state == DiskState::Sound {
+            let rolls_back = Some((node, self.node(node).disk.copy()));
+            self.reverse_later(index, FaultReversal { rolls_back, ..FaultReversal::default() }, fault);
         }
     }
 
@@ -164,6 +179,9 @@ impl World {
         }
         if let Some(node) = reversals.loses_power {
             self.lose_power(node, SECONDS);
+        }
+        if let Some((node, copy)) = reversals.rolls_back {
+            self.roll_back(node, copy);
         }
         self.release_held_back();
     }

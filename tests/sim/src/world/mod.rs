@@ -5,7 +5,9 @@
 mod addresses;
 mod archiver;
 pub(crate) mod client;
+mod copies;
 pub(crate) mod crowd;
+mod deletions;
 mod disk_work;
 mod faults;
 mod inquiries;
@@ -114,6 +116,8 @@ pub(crate) enum Event {
     Flap { fault: usize, is_cut: bool },
     /// The address that two machines share may lead to the other one.
     SwitchTwins,
+    /// A server checks its directory.
+    CheckFiles { node: usize, process: u64 },
     /// Something happens to a Redis client or an executor.
     Redis(RedisEvent),
 }
@@ -314,6 +318,7 @@ impl World {
             Event::FaultOver(fault) => self.end_fault(fault),
             Event::Flap { fault, is_cut } => self.flap(fault, is_cut),
             Event::SwitchTwins => self.switch_twins(),
+            Event::CheckFiles { node, process } => self.check_files(node, process),
             Event::Redis(event) => self.dispatch_redis(event),
         }
     }
@@ -348,6 +353,7 @@ const fn event_number(event: &Event) -> u64 {
         Event::FaultOver(_) => 0xd0,
         Event::Flap { .. } => 0xe0,
         Event::SwitchTwins => 0xe8,
+        Event::CheckFiles { .. } => 0xe9,
         Event::Redis(_) => 0xe9,
     }
 }

@@ -65,7 +65,7 @@ impl World {
     }
 
     /// Takes the same two steps as a real node.
-    fn start_server(
+    pub(super) fn start_server(
         &self,
         node: usize,
         disk: &SimDisk,
@@ -100,6 +100,7 @@ impl World {
         disk: SimDisk,
     ) {
         let RecoveredServer { storage, snapshots, mut server, torn, damage } = recovered;
+        self.node_mut(node).lacks_files = false;
         let id = self.node(node).id;
         self.trace.line(self.now, || format!("{id} starts, incarnation {}", storage.incarnation().0));
 
@@ -245,6 +246,9 @@ impl World {
                     return;
                 }
             }
+        } else if self.node(node).lacks_files {
+            // Too little is left to know the cluster. The operator empties the directory, as the error advises.
+            return self.wipe(node, SECONDS);
         } else {
             let what = format!("{id} refuses to start though its disk lost nothing it had promised: {error}");
             self.require(Err(Violation::new("A crash corrupts nothing", what)));

@@ -336,6 +336,9 @@ impl World {
             NodeEvent::SnapshotTaken { size_bytes, .. } => {
                 self.largest_snapshot = self.largest_snapshot.max(*size_bytes)
             }
+            NodeEvent::DiskOutdated { .. } => {
+                self.require_property("Only a disk that was rolled back is outdated", Err(event.to_string()));
+            }
             NodeEvent::DamageFound { .. } => self.coverage.count(Count::ScrubFound),
             NodeEvent::Protocol { effect: Effect::Recovered { .. }, .. } if is_recovering => {
                 self.node_mut(node).disk_state = DiskState::Sound;

@@ -128,12 +128,15 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
     }
 
     fn handle_disk_report(&mut self, report: log_writer::Report) -> Result<(), NodeError> {
-        let (done, took) = report?;
-        if let DiskCompletion::Persisted(_) = done {
-            self.collector.note_fsync(took);
+        match report? {
+            log_writer::Outcome::Done(done, took) => {
+                if let DiskCompletion::Persisted(_) = done {
+                    self.collector.note_fsync(took);
+                }
+                self.report(Completion::Disk { done, took: Some(took) });
+            }
+            log_writer::Outcome::Checked(check) => self.report(Completion::FileCheck(check)),
         }
-
-        self.report(Completion::Disk { done, took: Some(took) });
         Ok(())
     }
 

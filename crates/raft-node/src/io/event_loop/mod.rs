@@ -14,6 +14,7 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 
 use raft_core::{Instant, LogIndex};
+use raft_storage::FsDisk;
 use tokio::sync::{broadcast, watch};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -24,7 +25,7 @@ use self::inbox::Inbox;
 use self::links::Links;
 use self::metrics_collector::MetricsCollector;
 use self::timer::WakeupTimer;
-use super::logging::{Logger, targets};
+use super::logging::{Logger, Subject, targets};
 use super::monotonic_clock::MonotonicClock;
 use super::net::limits::IoLimits;
 use super::remote::ServiceFunction;
@@ -51,6 +52,7 @@ pub(super) struct EventLoop<M: StateMachine, S: Service<M>> {
     pub(super) links: Links,
     pub(super) clients: BTreeMap<ConnectionId, Client>,
     pub(super) jobs: JobQueues<M>,
+    pub(super) disk: FsDisk,
     /// The calls of handles that wait while an app is lent.
     pub(super) postponed: Vec<ServiceFunction<M, S>>,
 
@@ -192,6 +194,14 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
 
         self.send_replies(replies);
         for event in events {
+            // An outdated node serves nobody, so it may wait for its disk.
+            if matches!(event, NodeEvent::DiskOutdated { .. })
+                && let Err(error) = raft_storage::mark_outdated(&mut self.disk)
+            {
+                self.logger
+                    .warn(Subject::Node, format!("{error}; do not restart this node before the others have a leader"));
+            }
+
             self.logger.event(&event);
             // There may be no subscriber.
             let _ = self.events.send(event);

@@ -96,7 +96,13 @@ async fn serve(arrival: Arrival, context: AcceptContext) {
         })?;
 
         let is_connected = |id, disk| context.peer_links.is_open(id, disk);
-        let response = context.view.lock().accept(hello, announced, serves, is_connected, &mut events)?;
+        let verdict = context.view.lock().accept(hello, announced, serves, is_connected, &mut events);
+        if let Err(refusal @ HandshakeRefusal::RunsTwice { .. }) = &verdict {
+            // Each attempt comes from another port.
+            let host = from.rsplit_once(':').map_or(from.as_str(), |(host, _)| host);
+            context.logger.warn(Subject::Node, format!("rejected a peer at {host}: {refusal}"));
+        }
+        let response = verdict?;
 
         if hello.role == Role::Client && !caller.is_relayed {
             let limit = context.slots.limit() as u64;

@@ -17,6 +17,11 @@ pub(super) async fn serve(connection: StreamConnection, hello: &PeerHello, conte
     let id = from.id;
     let link = hello.link;
 
+    // A copy may have connected before this node's own link has reached the member.
+    if context.view.lock().is_linked_to(from) {
+        context.peer_links.close(from, link);
+    }
+
     let replaced = match context.peer_links.register(from, link) {
         Ok(replaced) => replaced,
         Err(reason) => {

@@ -56,6 +56,14 @@ impl PeerLinkRegistry {
         Ok(replaced)
     }
 
+    /// Ends the open link of this disk, whichever process it is from.
+    pub(super) fn close(&self, from: PeerIdentity, link: LinkKind) {
+        let open = self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(&(from.id, from.disk, link));
+        if let Some(open) = open {
+            open.replaced.cancel();
+        }
+    }
+
     /// Whether the peer has a link open.
     pub(crate) fn is_open(&self, id: NodeId, disk: DiskId) -> bool {
         let links = self.0.lock().unwrap_or_else(PoisonError::into_inner);

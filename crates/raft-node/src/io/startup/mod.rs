@@ -62,6 +62,7 @@ pub(crate) struct Started<M: StateMachine, S: Service<M>> {
 struct Io<M> {
     clock: MonotonicClock,
     logger: Logger,
+    disk: FsDisk,
     threads: Threads<M>,
     acceptor: Acceptor,
     bound: Bound,
@@ -136,7 +137,7 @@ pub(crate) fn start<M: StateMachine, S: Service<M>>(
 
     let threads = Threads::start(&disk, storage, snapshots, server.replica.machine_mut(), &logger)?;
     let encryption = network.peer_encryption.map(|encryption| acceptor.offload(encryption));
-    connect(&config, server, Io { clock, logger, threads, acceptor, bound, encryption })
+    connect(&config, server, Io { clock, logger, disk, threads, acceptor, bound, encryption })
 }
 
 /// Lays the queues between the server and its I/O, and starts the event loop.
@@ -145,7 +146,7 @@ fn connect<M: StateMachine, S: Service<M>>(
     server: Server<M, S>,
     io: Io<M>,
 ) -> Result<Started<M, S>, StartError> {
-    let Io { clock, logger, threads, acceptor, bound, encryption } = io;
+    let Io { clock, logger, disk, threads, acceptor, bound, encryption } = io;
 
     let (peer_reports, peers) = mpsc::channel(INBOX_EVENTS);
     let (link_events, links) = mpsc::channel(INBOX_EVENTS);
@@ -192,6 +193,7 @@ fn connect<M: StateMachine, S: Service<M>>(
     };
 
     let event_loop = EventLoop {
+        disk,
         server,
         clock,
         links: Links::new(dialer, config.dial.clone(), peer_reports),

@@ -35,6 +35,7 @@ impl<M: StateMachine, S: Service<M>> NodeThread<M, S> {
     /// Starts the thread, and waits until the node listens.
     pub(super) fn start(self, workers: Vec<JoinHandle<()>>) -> Result<(LoopEntry, Ended), StartError> {
         let id = self.event_loop.server.replica().id();
+        let mut disk = self.event_loop.disk.clone();
         let (started, has_started) = sync_channel(1);
         let (result_sender, ended) = oneshot::channel();
 
@@ -48,6 +49,14 @@ impl<M: StateMachine, S: Service<M>> NodeThread<M, S> {
                 let joined = worker.join().map_err(|_| NodeError::Panicked);
                 result = result.and(joined);
             }
+
+            if matches!(result, Err(NodeError::DiskOutdated))
+                && let Err(error) = raft_storage::renounce_identity(&mut disk)
+            {
+                result = Err(error.into());
+            }
+            // The caller may start the node again at once, which needs the directory's lock.
+            drop(disk);
 
             // The caller may have dropped the node without waiting.
             let _ = result_sender.send(result);
@@ -90,7 +99,7 @@ impl<M: StateMachine, S: Service<M>> NodeThread<M, S> {
             info!(target: targets::STARTUP, "stopped");
         }
         // The program may not be waiting for this result.
-        if let Err(error @ NodeError::Machine(_)) = &ended {
+        if let Err(error @ (NodeError::Machine(_) | NodeError::DiskOutdated)) = &ended {
             error!(target: targets::STARTUP, "stopped: {error}");
         }
 

@@ -2,14 +2,14 @@
 //!
 //! All waiting jobs are done as one batch (group commit), so a slower disk gets larger batches. After a few idle
 //! milliseconds the thread marks the end of the log, off the path of any acknowledgement (rule 4). While the disk is
-//! full, it retries once a second (F8).
+//! full, it retries once a second (F8). It checks as often that the files are still in the directory.
 
 use std::io;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-use raft_storage::{Disk, Storage, WriteError};
+use raft_storage::{Disk, FileCheck, Storage, WriteError};
 use tokio::sync::mpsc;
 
 use crate::disk::jobs::{DiskCompletion, DiskJob};
@@ -28,8 +28,18 @@ const IDLE: Duration = Duration::from_millis(5);
 /// How often a full disk is retried.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
-/// A completed job with the duration of its batch, or the error that ended the thread.
-pub(crate) type Report = Result<(DiskCompletion, Duration), WriteError>;
+/// How often the directory is checked.
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// An error has ended the thread.
+pub(crate) type Report = Result<Outcome, WriteError>;
+
+#[derive(Debug)]
+pub(crate) enum Outcome {
+    /// A completed job, with the duration of its batch.
+    Done(DiskCompletion, Duration),
+    Checked(FileCheck),
+}
 
 /// The event loop's end of the disk thread.
 #[derive(Debug)]
@@ -68,13 +78,14 @@ fn work<D: Disk>(
     let mut is_marked = false;
     // Set only while the disk is full.
     let mut retry_at = None;
+    let mut check_at = Instant::now() + CHECK_INTERVAL;
     loop {
         if queue.is_full() {
             retry_at.get_or_insert_with(|| Instant::now() + RETRY_INTERVAL);
         } else {
             retry_at = None;
         }
-        let wakeup = wait(jobs, &queue, is_marked, retry_at);
+        let wakeup = wait(jobs, &queue, is_marked, retry_at, check_at);
         let began = Instant::now();
         let done = match wakeup {
             Wakeup::Job(first) => {
@@ -91,6 +102,14 @@ fn work<D: Disk>(
                 retry_at = None;
                 queue.retry(storage)?
             }
+            Wakeup::CheckDue => {
+                let mut done = Vec::new();
+                let check = queue.check_files(storage, &mut done)?;
+                check_at = Instant::now() + CHECK_INTERVAL;
+                // The loop may have ended.
+                let _ = report.blocking_send(Ok(Outcome::Checked(check)));
+                done
+            }
             Wakeup::Closed => break,
         };
         if let Some(error) = queue.take_space_error() {
@@ -98,8 +117,13 @@ fn work<D: Disk>(
         }
         for done in done {
             // The jobs are done even if the loop has ended and takes no reports.
-            let _ = report.blocking_send(Ok((done, began.elapsed())));
+            let _ = report.blocking_send(Ok(Outcome::Done(done, began.elapsed())));
         }
+    }
+
+    if let Some(path) = storage.lost_file() {
+        let cure = "the node must get its data from the other members, or from a backup";
+        logger.warn(Subject::Node, format!("stopping before {path} was written again; {cure}"));
     }
     if queue.waiting() > 0 { queue.retry(storage).map(drop) } else { storage.mark_idle() }
 }
@@ -110,15 +134,28 @@ enum Wakeup {
     Idle,
     /// The full disk is to be retried.
     RetryDue,
+    /// The directory is to be checked.
+    CheckDue,
     /// The loop has ended.
     Closed,
 }
 
-fn wait(jobs: &Receiver<DiskJob>, queue: &DiskQueue, is_marked: bool, retry_at: Option<Instant>) -> Wakeup {
+fn wait(
+    jobs: &Receiver<DiskJob>,
+    queue: &DiskQueue,
+    is_marked: bool,
+    retry_at: Option<Instant>,
+    check_at: Instant,
+) -> Wakeup {
+    let until_check = check_at.saturating_duration_since(Instant::now());
+    if until_check.is_zero() {
+        return Wakeup::CheckDue;
+    }
+
     let Some(retry_at) = retry_at else {
-        let next = if is_marked { jobs.recv().map_err(RecvTimeoutError::from) } else { jobs.recv_timeout(IDLE) };
-        return match next {
+        return match jobs.recv_timeout(if is_marked { until_check } else { IDLE }) {
             Ok(job) => Wakeup::Job(job),
+            Err(RecvTimeoutError::Timeout) if is_marked => Wakeup::CheckDue,
             Err(RecvTimeoutError::Timeout) => Wakeup::Idle,
             Err(RecvTimeoutError::Disconnected) => Wakeup::Closed,
         };

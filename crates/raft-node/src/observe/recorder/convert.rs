@@ -9,6 +9,7 @@ use raft_core::{
 };
 use raft_view::{self as view, Command, Kind, Members, Position, Role, Run, Word};
 
+use crate::messages::extension::EXTENSION_ID;
 use crate::messages::peer::PeerMessage;
 
 /// [`crate::StateMachine::describe_command`].
@@ -91,6 +92,7 @@ pub(super) fn message(message: &PeerMessage) -> Option<view::Message> {
     let (term, body) = match *message {
         PeerMessage::Raft(ref message) => (message.term.0, body(&message.body)),
         PeerMessage::Forward { id, .. } => (0, view::Body::Forward { id }),
+        PeerMessage::ForwardReply { id: EXTENSION_ID, .. } => return None,
         PeerMessage::ForwardReply { id, .. } => (0, view::Body::ForwardReply { id }),
         PeerMessage::Formation(_)
         | PeerMessage::Transfer { .. }

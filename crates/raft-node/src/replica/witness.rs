@@ -1,0 +1,224 @@
+//! Disks that are rolled back or copied (rule 18). Such a disk is intact and has its member's ID, so only its peers can
+//! know that it has forgotten a vote or an entry.
+//!
+//! Each server remembers what it has heard from every member's disk, and repeats that to the disk: in each handshake, which
+//! precedes all its requests, and once a second. The server on that disk compares. What a disk holds only grows, so a late
+//! message never makes a sound disk look outdated.
+//!
+//! An outdated server takes no part in the protocol. It keeps its data until it hears a leader, which proves that the
+//! cluster can do without it. Then it gives up its disk ID, and rejoins as a learner (rule 2).
+//!
+//! A copy that runs beside its original may have forgotten nothing yet. The member is the process that this server's own
+//! link reaches, and the handshake rejects the other.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use raft_core::{
+    AppendResult, Body, DiskId, Instant, LogIndex, LogPosition, Message, NodeId, PeerIdentity, Raft, Term, VoteDecision,
+};
+use raft_net::{Announcement, Promises};
+
+use super::shared::Shared;
+use crate::messages::extension::Extension;
+use crate::observe::event::NodeEvent;
+
+const TESTIFY_INTERVAL: Duration = Duration::from_secs(1);
+/// More than a cluster has members and joining nodes.
+const MAX_DISKS: usize = 256;
+
+#[derive(Debug, Default)]
+pub(crate) struct Witness {
+    disks: BTreeMap<(NodeId, DiskId), Witnessed>,
+    standing: Standing,
+    testify_at: Instant,
+}
+
+/// What this server knows of a peer's disk.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Witnessed {
+    pub(crate) promises: Promises,
+    /// The process that the control link reaches, while it is up.
+    pub(crate) linked: Option<u64>,
+    /// The process that it has reached last.
+    pub(crate) reached: Option<PeerIdentity>,
+    /// The process of the latest handshake. Earlier releases name none.
+    announced: Option<u64>,
+    /// The term and the index of its last acknowledgement, until that is committed.
+    acknowledged: Option<(Term, LogIndex)>,
+}
+
+/// What is known of this server's own disk.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Standing {
+    #[default]
+    Sound,
+    Outdated,
+    /// Outdated, and the others have a leader.
+    Dispensable,
+}
+
+impl Witness {
+    pub(crate) fn disks(&self) -> impl Iterator<Item = ((NodeId, DiskId), Witnessed)> {
+        self.disks.iter().map(|(disk, witnessed)| (*disk, *witnessed))
+    }
+
+    pub(super) fn is_outdated(&self) -> bool {
+        self.standing != Standing::Sound
+    }
+
+    pub(super) const fn note_outdated(&mut self) {
+        self.standing = Standing::Outdated;
+    }
+
+    /// Whether this server must stop, and return with a new disk ID. An outdated leader cannot wait: it would go on
+    /// serving its clients.
+    pub(super) fn must_renounce(&self, shared: &Shared) -> bool {
+        self.standing == Standing::Dispensable || (self.is_outdated() && shared.is_leader())
+    }
+
+    // --- links ---------------------------------------------------------------------------------------------------
+
+    pub(super) fn handle_announced(&mut self, shared: &mut Shared, from: PeerIdentity, announced: &Announcement) {
+        if self.disks.len() >= MAX_DISKS {
+            self.disks.retain(|(id, disk), _| shared.configuration().is_some_and(|members| members.has(*id, *disk)));
+        }
+        self.disks.entry((from.id, from.disk)).or_default().announced = announced.process;
+
+        if let Some(disk) = announced.to_disk {
+            self.compare(shared, from.id, DiskId(disk), announced.promises);
+        }
+    }
+
+    /// Follows the announcement of the same handshake.
+    pub(super) fn handle_reached(&mut self, process: PeerIdentity) {
+        self.handle_link_down(process.id);
+
+        let witnessed = self.disks.entry((process.id, process.disk)).or_default();
+        witnessed.linked = witnessed.announced;
+        witnessed.reached = Some(process);
+    }
+
+    pub(super) fn handle_link_down(&mut self, peer: NodeId) {
+        for (_, witnessed) in self.disks.iter_mut().filter(|((id, _), _)| *id == peer) {
+            witnessed.linked = None;
+        }
+    }
+
+    // --- what others have promised -------------------------------------------------------------------------------
+
+    /// Whether the protocol may handle a message.
+    pub(super) fn admits(&mut self, shared: &Shared, from: PeerIdentity, body: &Body) -> bool {
+        if self.is_outdated() {
+            if matches!(body, Body::Heartbeat { .. }) && shared.formed.is_some() {
+                self.standing = Standing::Dispensable;
+            }
+            return false;
+        }
+
+        // A process that gets no replies sends nothing but pre-votes. If it is a copy, its incarnation would silence the
+        // original (rule 3).
+        let is_unreached = |witnessed: &Witnessed| witnessed.announced.is_some() && witnessed.reached != Some(from);
+        !matches!(body, Body::PreVote { .. }) || !self.disks.get(&(from.id, from.disk)).is_some_and(is_unreached)
+    }
+
+    /// Notes the term, the vote and the entries that a message names, which are durable at its sender (rule 1).
+    pub(super) fn note_message(&mut self, shared: &Shared, from: PeerIdentity, Message { term, body }: &Message) {
+        let Some(Witnessed { promises, acknowledged, .. }) = self.disks.get_mut(&(from.id, from.disk)) else { return };
+        if from.incarnation.0 < promises.incarnation {
+            return;
+        }
+
+        // A restart voids what was acknowledged and is not committed (rule 3).
+        if from.incarnation.0 > promises.incarnation {
+            promises.incarnation = from.incarnation.0;
+            *acknowledged = None;
+        }
+        if let Body::AppendEntriesReply(AppendResult::Matched(index)) = body {
+            *acknowledged = (*acknowledged).max(Some((*term, *index)));
+        }
+
+        let is_grant =
+            matches!(body, Body::RequestVoteReply { verdict: VoteDecision::Granted | VoteDecision::Reserved(_) });
+        let vote =
+            if matches!(body, Body::RequestVote { .. }) { Some(from.id) } else { is_grant.then_some(shared.id()) };
+        if term.0 > promises.term || (term.0 == promises.term && vote.is_some()) {
+            promises.term = term.0;
+            promises.vote = vote.map(NodeId::as_u64);
+        }
+    }
+
+    /// Notes what is committed of the entries that this leader's followers have acknowledged. Others may be truncated.
+    pub(super) fn note_commits(&mut self, shared: &Shared) {
+        let Some(raft) = shared.raft() else { return };
+
+        for Witnessed { promises, acknowledged, .. } in self.disks.values_mut() {
+            let Some((term, index)) = *acknowledged else { continue };
+            if term == raft.term() && shared.is_leader() {
+                promises.stored = promises.stored.max(committed_up_to(raft, index));
+            }
+            if term != raft.term() || index <= raft.commit_index() {
+                *acknowledged = None;
+            }
+        }
+    }
+
+    pub(super) fn note_stored(&mut self, from: PeerIdentity, stored: (u64, u64)) {
+        if let Some(Witnessed { promises, .. }) = self.disks.get_mut(&(from.id, from.disk)) {
+            promises.stored = promises.stored.max(stored);
+        }
+    }
+
+    /// Followers hear nothing else from each other, and one of them may be the only witness that is left.
+    pub(super) fn tick(&mut self, shared: &mut Shared) {
+        let Some(raft) = shared.raft().filter(|_| shared.now >= self.testify_at) else { return };
+        self.testify_at = shared.now.after(TESTIFY_INTERVAL);
+
+        let stored = committed_up_to(raft, raft.durable_index());
+        for (&(id, disk), witnessed) in self.disks.iter().filter(|(_, witnessed)| witnessed.linked.is_some()) {
+            let testimony = Extension::Testimony { stored, to_disk: disk.0, promises: witnessed.promises };
+            shared.send(id, testimony.to_message());
+        }
+    }
+
+    // --- what this disk has promised -----------------------------------------------------------------------------
+
+    pub(super) fn compare(&mut self, shared: &mut Shared, witness: NodeId, disk: DiskId, promises: Promises) {
+        if disk != shared.config.disk || self.is_outdated() {
+            return;
+        }
+
+        if let Some(evidence) = forgotten(shared, promises) {
+            self.note_outdated();
+            shared.events.push(NodeEvent::DiskOutdated { witness, evidence });
+        }
+    }
+}
+
+/// The term and the index of the last committed entry up to `index`.
+fn committed_up_to(raft: &Raft, index: LogIndex) -> (u64, u64) {
+    let position = raft.log().position(index.min(raft.commit_index())).unwrap_or_default();
+    (position.term.0, position.index.0)
+}
+
+/// Describes a promise that this server no longer knows of.
+fn forgotten(shared: &Shared, Promises { incarnation, term, vote, stored }: Promises) -> Option<String> {
+    let hard_state = shared.raft().map(Raft::hard_state).unwrap_or_default();
+    let last = shared.raft().map(|raft| raft.log().last_position()).unwrap_or_default();
+    let stored = LogPosition::new(Term(stored.0), LogIndex(stored.1));
+    let own_term = hard_state.term.0;
+    let own_incarnation = shared.config.protocol.incarnation.0;
+
+    // A server whose log is corrupt knows of its loss, and votes accordingly.
+    if stored > last.max(hard_state.floor.unwrap_or_default()) {
+        Some(format!("this disk has stored entry {stored}, but its log ends at {last}"))
+    } else if term > own_term {
+        Some(format!("this disk has reached term {term}, but it has term {own_term}"))
+    } else if term == own_term && vote.is_some() && vote != hard_state.voted_for.map(NodeId::as_u64) {
+        Some(format!("this disk has cast a vote in term {term} that it no longer has"))
+    } else if incarnation > own_incarnation {
+        Some(format!("this disk was started {incarnation} times, but it counts {own_incarnation}"))
+    } else {
+        None
+    }
+}

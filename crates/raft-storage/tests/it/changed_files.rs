@@ -1,0 +1,122 @@
+//! Files that change under an open storage are noticed, and those of another server are left alone.
+
+use std::fs;
+
+use raft_core::LogPosition;
+use raft_storage::{Disk, FileCheck, FsDisk, MemDisk, Storage, WriteError};
+
+use crate::helpers::{FIRST_SEGMENT, append, options, raise_feature_level, reopen, sized, small_segments, write};
+
+#[test]
+fn each_deleted_file_is_noticed_and_can_be_written_again() {
+    let entries = [sized(1, 10), sized(2, 10)];
+
+    for file in 0.. {
+        let disk = MemDisk::new();
+        let (mut storage, _) = reopen(&disk, 1);
+        raise_feature_level(&mut storage);
+        append(&mut storage, &entries);
+        assert_eq!(storage.check_files().unwrap(), FileCheck::Intact);
+
+        let Some(name) = disk.list().unwrap().get(file).cloned() else { return assert!(file >= 6) };
+        disk.remove_durably(&name);
+        let check = storage.check_files().unwrap();
+        if check != FileCheck::Restored(disk.describe(&name)) {
+            assert_eq!(check, FileCheck::Lost(disk.describe(&name)));
+            storage.rewrite_log(LogPosition::ORIGIN, &entries).unwrap();
+        }
+
+        assert_eq!(storage.check_files().unwrap(), FileCheck::Intact);
+        let (_, recovered) = reopen(&disk.copy_after_crash(), 2);
+        assert_eq!((recovered.entries, recovered.damage), (entries.to_vec(), None), "{name}");
+    }
+}
+
+#[test]
+fn an_old_copy_of_a_segment_is_noticed_although_later_batches_arrive_in_it() {
+    let disk = MemDisk::new();
+    let (mut storage, _) = reopen(&disk, 1);
+    let old = disk.contents(FIRST_SEGMENT).unwrap();
+    append(&mut storage, &[sized(1, 10)]);
+    storage.check_files().unwrap();
+
+    disk.set_contents(FIRST_SEGMENT, old);
+    append(&mut storage, &[sized(2, 10)]);
+    assert_eq!(storage.check_files().unwrap(), FileCheck::Lost(disk.describe(FIRST_SEGMENT)));
+}
+
+#[test]
+fn a_complete_segment_or_a_small_file_that_is_truncated_is_noticed() {
+    let folder = tempfile::tempdir().unwrap();
+    let (mut storage, _) = Storage::open(FsDisk::open(folder.path()).unwrap(), small_segments(1, 16 << 10)).unwrap();
+    for index in 1..10 {
+        storage.append(&[write(index, &[sized(index, 4_000)])]).unwrap();
+        assert_eq!(storage.check_files().unwrap(), FileCheck::Intact);
+    }
+
+    fs::write(folder.path().join("identity"), "").unwrap();
+    assert!(matches!(storage.check_files(), Ok(FileCheck::Restored(_))));
+    assert_eq!(storage.check_files().unwrap(), FileCheck::Intact);
+
+    fs::write(folder.path().join(FIRST_SEGMENT), "").unwrap();
+    assert!(matches!(storage.check_files(), Ok(FileCheck::Lost(path)) if path.ends_with(FIRST_SEGMENT)));
+}
+
+#[test]
+fn a_server_stops_if_another_has_started_on_its_disk() {
+    let disk = MemDisk::new();
+    let (mut first, _) = reopen(&disk, 1);
+    let (mut second, _) = reopen(&disk, 2);
+
+    assert!(first.check_files().unwrap_err().to_string().contains("another process has started on it"));
+    assert_eq!(second.check_files().unwrap(), FileCheck::Intact);
+}
+
+#[test]
+fn a_directory_that_takes_the_place_of_a_deleted_one_is_not_touched() {
+    let parent = tempfile::tempdir().unwrap();
+    let path = parent.path().join("data");
+    let (mut storage, _) = Storage::open(FsDisk::open(&path).unwrap(), options(1)).unwrap();
+
+    fs::remove_dir_all(&path).unwrap();
+    fs::create_dir(&path).unwrap();
+    fs::write(path.join("hard-state"), "restored").unwrap();
+
+    assert!(matches!(storage.check_files(), Err(WriteError::Replaced { .. })));
+    assert_eq!(fs::read_dir(&path).unwrap().count(), 1);
+}
+
+#[test]
+fn a_write_that_needs_a_new_file_does_not_wait_for_the_next_check() {
+    let parent = tempfile::tempdir().unwrap();
+    let path = parent.path().join("data");
+    let (mut storage, _) = Storage::open(FsDisk::open(&path).unwrap(), options(1)).unwrap();
+
+    assert_eq!(storage.lost_file(), None);
+    fs::remove_dir_all(&path).unwrap();
+    assert!(storage.lost_file().is_some());
+    storage.rewrite_log(LogPosition::ORIGIN, &[]).unwrap();
+    assert!(matches!(storage.check_files(), Ok(FileCheck::Lost(_))));
+
+    fs::rename(&path, parent.path().join("aside")).unwrap();
+    fs::create_dir(&path).unwrap();
+    assert!(matches!(storage.rewrite_log(LogPosition::ORIGIN, &[]), Err(WriteError::Replaced { .. })));
+    assert_eq!(fs::read_dir(&path).unwrap().count(), 0);
+}
+
+#[test]
+fn a_disk_is_outdated_until_it_has_a_new_id() {
+    let disk = MemDisk::new();
+    let (mut storage, _) = reopen(&disk, 1);
+    raise_feature_level(&mut storage);
+
+    raft_storage::mark_outdated(disk.clone()).unwrap();
+    assert!(reopen(&disk.copy_after_crash(), 2).0.is_outdated());
+    let survey = raft_storage::survey(disk.clone()).unwrap();
+    assert_eq!((survey.is_whole, survey.may_end), (false, None));
+
+    raft_storage::renounce_identity(disk.clone()).unwrap();
+    let (renewed, _) = reopen(&disk.copy_after_crash(), 3);
+    assert!(!renewed.is_outdated());
+    assert_ne!(renewed.identity(), storage.identity());
+}

@@ -1,0 +1,157 @@
+//! What people and hypervisors do to a data directory: they delete, move, roll back and clone it (rule 18).
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use raftd_tests::patience::until;
+use raftd_tests::shorthand::done;
+use raftd_tests::{Cluster, Node, http};
+
+const COMPLETE: &str = "the data directory is complete again";
+
+/// Writes over the files that exist, as `cp` does.
+fn copy_files(from: &Path, to: &Path) {
+    fs::create_dir_all(to).unwrap();
+    for file in files(from, "") {
+        fs::copy(&file, to.join(file.file_name().unwrap())).unwrap();
+    }
+}
+
+fn files(directory: &Path, prefix: &str) -> Vec<PathBuf> {
+    let paths = fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path());
+    paths.filter(|path| path.is_file() && path.file_name().unwrap().to_str().unwrap().starts_with(prefix)).collect()
+}
+
+fn while_paused(node: &Node, act: impl FnOnce(&Path)) {
+    node.pause();
+    act(node.data());
+    node.resume();
+}
+
+fn take_copy(cluster: &mut Cluster, id: u64) -> PathBuf {
+    let copy = cluster.folder().join("copy");
+    while_paused(cluster.node(id), |data| copy_files(data, &copy));
+    copy
+}
+
+/// A single node has no peer to get anything back from, so the restart shows what its files hold.
+fn check_survives(cluster: &mut Cluster, accident: impl FnOnce(&Path)) {
+    let repairs = cluster.log_of(1).matches(COMPLETE).count();
+    done(&cluster.ctl(), "incr count");
+
+    while_paused(cluster.node(1), accident);
+    let count = done(&cluster.ctl(), "incr count")["value"].to_string();
+    until(|| cluster.log_of(1), |log| log.matches(COMPLETE).count() > repairs);
+
+    cluster.node(1).kill();
+    cluster.node(1).start();
+    assert_eq!(done(&cluster.ctl(), "get count")["value"], count.trim_matches('"'));
+}
+
+#[test]
+fn a_node_writes_its_deleted_files_again() {
+    let mut cluster = Cluster::start_with(1, &["--snapshot-threshold", "16KiB", "--segment-size", "16KiB"]);
+    let data = cluster.node(1).data().to_owned();
+    let filler = format!("set filler {}", "x".repeat(8_000));
+
+    // The first accident happens before there is a snapshot.
+    for prefix in ["", "snapshot-", "log-", "hard-state", "formation", ""] {
+        check_survives(&mut cluster, |data| {
+            for file in files(data, prefix) {
+                fs::remove_file(file).unwrap();
+            }
+        });
+        until(
+            || done(&cluster.ctl(), &filler),
+            |_| files(&data, "snapshot-").iter().any(|file| file.extension().is_none()),
+        );
+    }
+    check_survives(&mut cluster, |data| fs::remove_dir_all(data).unwrap());
+    check_survives(&mut cluster, |data| files(data, "").iter().for_each(|file| fs::write(file, "").unwrap()));
+}
+
+#[test]
+fn a_node_replaces_old_files_that_are_copied_over_its_own() {
+    let mut cluster = Cluster::start(1);
+    done(&cluster.ctl(), "incr count");
+    let copy = take_copy(&mut cluster, 1);
+
+    check_survives(&mut cluster, |data| copy_files(&copy, data));
+}
+
+#[test]
+fn a_node_stops_if_its_directory_is_moved_and_has_lost_nothing() {
+    let mut cluster = Cluster::start(1);
+    done(&cluster.ctl(), "set a 1");
+    let aside = cluster.folder().join("aside");
+    let node = cluster.node(1);
+
+    fs::rename(node.data(), &aside).unwrap();
+    assert_eq!(node.wait().code(), Some(3));
+    node.wait_for_log("it was moved, or its volume was unmounted");
+
+    fs::rename(&aside, node.data()).unwrap();
+    node.start();
+    assert_eq!(done(&cluster.ctl(), "get a")["value"], "1");
+}
+
+#[test]
+fn a_rolled_back_node_does_not_count_until_it_has_rejoined() {
+    let mut cluster = Cluster::start(3);
+    done(&cluster.ctl(), "set a 1");
+    cluster.ctl().transfer_leadership(Some(1));
+    cluster.common_hash();
+    let copy = take_copy(&mut cluster, 3);
+
+    // Only nodes 1 and 3 have this write.
+    cluster.node(2).kill();
+    done(&cluster.ctl_of(1), "set a 2");
+    cluster.node(3).kill();
+    until(|| http::get(&cluster.address(1), "/readyz").unwrap().0, |status| *status == 503);
+    fs::remove_dir_all(cluster.node(3).data()).unwrap();
+    fs::rename(copy, cluster.node(3).data()).unwrap();
+
+    cluster.node(3).start();
+    cluster.node(3).wait_for_log("n1 knows that this disk has stored entry");
+    until(|| http::get(&cluster.address(3), "/readyz?verbose").unwrap().1, |body| body.contains("rolled back"));
+
+    // Nodes 2 and 3 would be a majority without the write.
+    cluster.node(1).kill();
+    cluster.node(2).start();
+    let read = cluster.ctl().with("--timeout", "2s").run(&["get", "a"]);
+    assert!(read.code > 1, "{read:?}");
+
+    // A restart does not make it forget what it has learned.
+    cluster.node(3).kill();
+    cluster.node(3).start();
+    let read = cluster.ctl().with("--timeout", "2s").run(&["get", "a"]);
+    assert!(read.code > 1, "{read:?}");
+
+    cluster.node(1).start();
+    assert_eq!(cluster.node(3).wait().code(), Some(1));
+    cluster.node(3).start();
+    until(|| cluster.ctl().run(&["member", "add", &cluster.member(3), "--wait"]), |answer| answer.code == 0);
+    cluster.node(1).kill();
+    assert_eq!(done(&cluster.ctl(), "get a")["value"], "2");
+}
+
+#[test]
+fn a_clone_is_rejected_and_its_original_still_counts() {
+    let mut cluster = Cluster::start(3);
+    done(&cluster.ctl(), "set a 1");
+    cluster.common_hash();
+
+    let folder = tempfile::tempdir().unwrap();
+    let address = cluster.address(3);
+    let mut clone = Node::new(folder.path(), 3, &["--listen", "127.0.0.1:0", "--advertise-peer", &address]);
+    while_paused(cluster.node(3), |data| copy_files(data, clone.data()));
+    clone.start();
+    clone.wait_for_log("runs twice");
+    cluster.node(1).wait_for_log("runs twice");
+
+    cluster.node(2).kill();
+    done(&cluster.ctl(), "set a 2");
+    clone.kill();
+    done(&cluster.ctl(), "set a 3");
+    assert!(!cluster.log_of(3).contains("rolled back"));
+}
