@@ -163,6 +163,7 @@ impl<D: Disk> Storage<D> {
             damage,
             remains,
         };
+        let covered = recovered.snapshot.as_ref().map_or(recovered.base, |snapshot| snapshot.last);
         let mut storage = Self {
             disk,
             identity,
@@ -173,7 +174,7 @@ impl<D: Disk> Storage<D> {
             random: options.random,
             ballast: Ballast::new(segment_size_bytes),
             retention: Retention::default(),
-            expected: Expected::after(recovered.base.index),
+            expected: Expected::after(covered.index),
             is_outdated: outdated::is_marked(&names),
             is_always_aligned: false,
             has_failed: false,

@@ -35,7 +35,7 @@ pub enum FileCheck {
 /// What the directory must hold besides the files that are open.
 #[derive(Debug)]
 pub(super) struct Expected {
-    /// The log relies on a snapshot up to here.
+    /// The log relies on a snapshot up to here, or the server has started from one.
     snapshot: LogIndex,
     /// The last batch at the previous check. If an old copy is written over a segment, later batches still arrive in it.
     landmark: Option<Landmark>,
