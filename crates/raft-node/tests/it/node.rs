@@ -214,8 +214,8 @@ async fn failed_disk_stops_the_node() {
     let mut node = Node::start(single_node_config(&directory), List::default()).unwrap();
     let handle = node.handle();
     applied(&handle, 1).await;
-    // The next segment cannot be created.
-    std::fs::remove_dir_all(directory.path()).unwrap();
+    // The fourth segment cannot be created.
+    std::fs::create_dir(directory.path().join("log-00000000000000000004.tmp")).unwrap();
     let mut number = 2;
     let mut padded = vec![0; 8 << 10];
     let failure = loop {

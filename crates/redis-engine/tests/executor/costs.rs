@@ -96,11 +96,18 @@ fn every_way_to_delete_a_large_collection_is_one_cheap_entry_and_frees_the_quota
         "RENAME small list",
         "PEXPIRE list 0",
     ];
-    for request in deletions {
+    let full = || {
         let mut bench = bench_with(|settings| settings.quota_bytes = 100_000);
         bench.run(&format!("SET small 1; RPUSH list{}", " x".repeat(10_000)));
         assert!(bench.run("SET more 1").starts_with("-OOM"));
-        assert!(effort_of(&mut bench, &format!("{request}; SET more 1")) < 300, "{request}");
+        bench
+    };
+
+    for request in deletions {
+        assert!(effort_of(&mut full(), request) < 300, "{request}");
+
+        let mut bench = full();
+        assert!(!bench.run(&format!("{request}; SET more 1")).contains('-'), "{request}");
         // Nothing is left for the next leader to finish.
         assert!(stored(&bench).len() <= 4, "{request}");
     }
