@@ -210,6 +210,10 @@ impl Progress {
         match &self.state {
             ProgressState::Snapshot(outgoing) => Some(outgoing.last.index),
             ProgressState::Probe { .. } | ProgressState::Replicate(_) if self.is_behind => Some(self.matched),
+            // This probe carries the missing entries, which take long on a narrow link. A snapshot would repeat them.
+            ProgressState::Probe { waiting: true } if self.matched.0 > 0 && self.next.0 == self.matched.0 + 1 => {
+                Some(self.matched)
+            }
             ProgressState::Probe { .. } | ProgressState::Replicate(_) => None,
         }
     }
