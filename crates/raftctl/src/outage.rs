@@ -1,4 +1,4 @@
-//! Errors that describe the cluster. A failed request tells only what one node said last, so `raftctl` then asks all of them.
+//! Errors that describe the cluster. A failed request shows only what one node said last, so `raftctl` then asks all of them.
 //!
 //! Only the message changes: the kind of the error, its exit code and `maybe_applied` are facts about the request.
 

@@ -113,7 +113,7 @@ impl Attendance {
     fn of(overview: &Overview, voters: &[u64], cluster: Option<&str>) -> Self {
         let responds = |id: &u64| overview.conditions.contains_key(id);
         let lacks_data = |status: &&NodeStatus| {
-            // A node that knows why it is no member has better advice.
+            // A node that knows why it is not a member has better advice.
             let is_new = status.members.is_empty() && Outage::trouble(overview, status.id).is_none();
             is_new || status.cluster.as_deref() != cluster || status.role == "displaced"
         };

@@ -20,7 +20,7 @@ impl Above {
         Self { printer: Arc::new(Mutex::new(printer)), unflushed: Vec::new(), mark: "" }
     }
 
-    /// The same terminal for notices. Their mark tells them from the answer to the running command.
+    /// The same terminal for notices. Their mark distinguishes them from the answer to the running command.
     pub(super) fn for_notices(&self) -> Self {
         Self { mark: "-- ", ..self.clone() }
     }

@@ -1,7 +1,7 @@
 //! Applies each transaction of a revert exactly once, across failovers and repeated commands.
 //!
 //! A missing queue may never have arrived, or workers may have drained it. Only a record that was written in the same transaction
-//! tells these apart. The journal is a list, to which each transaction appends its record and the ID of its run.
+//! distinguishes these. The journal is a list, to which each transaction appends its record and the ID of its run.
 //! docs/internals/formats-archive.md has the words of a record.
 
 use std::collections::BTreeMap;
