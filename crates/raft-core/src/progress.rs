@@ -77,14 +77,19 @@ impl Losses {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum ProgressState {
     /// One message at a time.
-    Probe {
-        /// A probe is in flight. It is repeated with each heartbeat, without entries.
-        waiting: bool,
-    },
+    Probe(Probe),
     /// Entries are streamed.
     Replicate(Inflight),
     /// The next entry is compacted: a snapshot comes first (§5).
     Snapshot(OutgoingSnapshot),
+}
+
+/// The one message of the Probe state. While it is in flight, it is repeated with each heartbeat, without entries.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum Probe {
+    Unsent,
+    SentEmpty,
+    SentWithEntries,
 }
 
 /// The messages in flight to a follower in the Replicate state.
@@ -148,7 +153,7 @@ impl Progress {
         Self {
             matched: LogIndex(0),
             next,
-            state: ProgressState::Probe { waiting: false },
+            state: ProgressState::Probe(Probe::Unsent),
             last_contact: now,
             has_responded: false,
             confirmed: ReadRound(0),
@@ -184,14 +189,14 @@ impl Progress {
     pub(crate) const fn outgoing(&self) -> Option<&OutgoingSnapshot> {
         match &self.state {
             ProgressState::Snapshot(outgoing) => Some(outgoing),
-            ProgressState::Probe { .. } | ProgressState::Replicate(_) => None,
+            ProgressState::Probe(_) | ProgressState::Replicate(_) => None,
         }
     }
 
     pub(crate) const fn outgoing_mut(&mut self) -> Option<&mut OutgoingSnapshot> {
         match &mut self.state {
             ProgressState::Snapshot(outgoing) => Some(outgoing),
-            ProgressState::Probe { .. } | ProgressState::Replicate(_) => None,
+            ProgressState::Probe(_) | ProgressState::Replicate(_) => None,
         }
     }
 
@@ -209,12 +214,10 @@ impl Progress {
     pub(crate) const fn log_needed(&self) -> Option<LogIndex> {
         match &self.state {
             ProgressState::Snapshot(outgoing) => Some(outgoing.last.index),
-            ProgressState::Probe { .. } | ProgressState::Replicate(_) if self.is_behind => Some(self.matched),
-            // This probe carries the missing entries, which take long on a narrow link. A snapshot would repeat them.
-            ProgressState::Probe { waiting: true } if self.matched.0 > 0 && self.next.0 == self.matched.0 + 1 => {
-                Some(self.matched)
-            }
-            ProgressState::Probe { .. } | ProgressState::Replicate(_) => None,
+            ProgressState::Probe(_) | ProgressState::Replicate(_) if self.is_behind => Some(self.matched),
+            // A probe does not advance `next`, so a snapshot would repeat its entries, which take long on a narrow link.
+            ProgressState::Probe(Probe::SentWithEntries) if self.has_responded => Some(self.next.previous()),
+            ProgressState::Probe(_) | ProgressState::Replicate(_) => None,
         }
     }
 
@@ -233,7 +236,7 @@ impl Progress {
         self.matched = index;
         self.next = self.next.max(index.next());
         match &mut self.state {
-            ProgressState::Probe { .. } => {
+            ProgressState::Probe(_) => {
                 self.next = index.next();
                 self.state = ProgressState::Replicate(Inflight::new(now));
             }
@@ -253,7 +256,7 @@ impl Progress {
     /// acknowledgement changes nothing: `next` must never fall to `matched` or below.
     pub(crate) fn step_back(&mut self, prev: LogIndex, agreed: LogIndex) {
         let is_stale = match &self.state {
-            ProgressState::Probe { .. } => prev != self.next.previous(),
+            ProgressState::Probe(_) => prev != self.next.previous(),
             ProgressState::Replicate(_) => prev <= self.matched,
             ProgressState::Snapshot(_) => true,
         };
@@ -261,16 +264,18 @@ impl Progress {
             return;
         }
         self.next = match &self.state {
-            ProgressState::Probe { .. } => agreed.next().min(prev).max(self.matched.next()),
+            ProgressState::Probe(_) => agreed.next().min(prev).max(self.matched.next()),
             ProgressState::Replicate(_) | ProgressState::Snapshot(_) => self.matched.next(),
         };
-        self.state = ProgressState::Probe { waiting: false };
+        self.state = ProgressState::Probe(Probe::Unsent);
     }
 
     /// Notes a message with entries up to `last`.
     pub(crate) fn sent(&mut self, last: LogIndex, size_bytes: usize, now: Instant) {
         match &mut self.state {
-            ProgressState::Probe { waiting } => *waiting = true,
+            ProgressState::Probe(probe) if last >= self.next => *probe = Probe::SentWithEntries,
+            ProgressState::Probe(probe @ Probe::Unsent) => *probe = Probe::SentEmpty,
+            ProgressState::Probe(Probe::SentEmpty | Probe::SentWithEntries) => {}
             ProgressState::Replicate(inflight) => {
                 if last >= self.next {
                     inflight.add(last, size_bytes, now);
@@ -285,10 +290,10 @@ impl Progress {
     /// where it was: to start at index 1 would send the whole log.
     pub(crate) fn probe_after_loss(&mut self) {
         match &mut self.state {
-            ProgressState::Probe { .. } => {}
+            ProgressState::Probe(_) => {}
             ProgressState::Replicate(_) => self.next = self.matched.next(),
             ProgressState::Snapshot(outgoing) => return outgoing.pause(),
         }
-        self.state = ProgressState::Probe { waiting: true };
+        self.state = ProgressState::Probe(Probe::SentEmpty);
     }
 }

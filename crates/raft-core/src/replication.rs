@@ -13,7 +13,7 @@ use crate::entry::{Entry, Payload};
 use crate::input::ProposalId;
 use crate::log::Comparison;
 use crate::message::{AppendResult, Body};
-use crate::progress::{Progress, ProgressState};
+use crate::progress::{Probe, Progress, ProgressState};
 use crate::reason::{ProposalRefusal, ProtocolViolation};
 use crate::role::Leader;
 use crate::shared::Shared;
@@ -65,7 +65,7 @@ pub(crate) fn send_entries(shared: &mut Shared, rate_limiter: &mut RateLimiter, 
             snapshot::begin(shared, rate_limiter, progress);
         }
         let may_send = match &mut progress.state {
-            ProgressState::Probe { waiting } => !*waiting,
+            ProgressState::Probe(probe) => *probe == Probe::Unsent,
             ProgressState::Replicate(inflight) => {
                 let has_unsent = progress.next <= shared.log.last_index();
                 let is_evicted = shared.log.is_evicted(progress.next);
@@ -99,7 +99,7 @@ pub(crate) fn resend_unanswered(shared: &mut Shared, leader: &mut Leader) {
     for (&peer, progress) in &mut leader.progress {
         snapshot::ask_if_overdue(shared, peer, progress, leader.reads.latest_round);
         let is_unanswered = match &progress.state {
-            ProgressState::Probe { waiting } => *waiting,
+            ProgressState::Probe(probe) => *probe != Probe::Unsent,
             ProgressState::Replicate(inflight) => inflight.is_overdue(shared.now, &shared.config),
             ProgressState::Snapshot(_) => false,
         };

@@ -47,11 +47,7 @@ fn watch_that_is_behind_waits_for_the_restored_store_and_misses_nothing() {
     cluster.isolate(follower);
     write(&mut cluster, leader, 95);
     cluster.heal();
-    while !cluster.replica(follower).is_restoring() {
-        if !cluster.step() {
-            cluster.pass_time_to(cluster.now.after(Duration::from_secs(1)));
-        }
-    }
+    assert!(cluster.step_until(|cluster| cluster.replica(follower).is_restoring()));
     cluster.stalled.insert(follower);
     assert_eq!(receive(&mut cluster, follower), [0; 0], "the watch was waiting for its connection");
     cluster.heal();

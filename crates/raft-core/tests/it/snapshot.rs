@@ -90,6 +90,47 @@ fn a_silent_follower_gets_the_latest_snapshot_when_it_returns() {
     assert_eq!(cluster.raft(n(3)).commit_index(), latest.index);
 }
 
+/// n3 is cut off, and has missed three commands.
+fn cluster_without_n3() -> Cluster {
+    let mut cluster = Cluster::new(3, false, |config: &mut Config| config.log_tail_bytes = 0);
+    cluster.wake(n(1));
+    cluster.stabilize();
+
+    cluster.cut(n(1), n(3));
+    propose(&mut cluster, 3);
+    cluster
+}
+
+#[test]
+fn a_probe_with_entries_is_not_repeated_as_a_snapshot() {
+    let mut cluster = cluster_without_n3();
+    cluster.heal();
+
+    // The next entry does not match, and the reply brings a probe with all four.
+    cluster.propose(n(1), &["last".to_owned()]);
+    while cluster.deliver_one(n(3), n(1)) {}
+    while cluster.deliver_one(n(1), n(3)) {}
+
+    cluster.wake_for_heartbeat(n(1));
+    cluster.take_snapshot(n(1));
+    cluster.wake_for_heartbeat(n(1));
+    cluster.stabilize();
+
+    assert_eq!(take_sent_chunks(&mut cluster), []);
+    assert_eq!(cluster.raft(n(3)).log().last_index(), LogIndex(5));
+}
+
+#[test]
+fn an_empty_probe_does_not_delay_compaction() {
+    let mut cluster = cluster_without_n3();
+    cluster.step(n(1), Input::Unreachable { peer: n(3) });
+    cluster.wake_for_heartbeat(n(1));
+
+    cluster.take_snapshot(n(1));
+
+    assert_eq!(cluster.raft(n(1)).log().base().index, LogIndex(4));
+}
+
 /// With a round trip of many election timeouts, replies to the leader's questions are always in flight. None of them
 /// may look like a loss.
 #[test]

@@ -281,12 +281,7 @@ fn corrected_list_replaces_a_prepared_record() {
             *from == id && matches!(message, PeerMessage::Formation(FormationState::Prepared(_)))
         })
     };
-    while !cluster.ids().into_iter().all(|id| is_prepared(&cluster, id)) {
-        if !cluster.step() {
-            let later = cluster.now.after(Duration::from_secs(1));
-            cluster.pass_time_to(later);
-        }
-    }
+    assert!(cluster.step_until(|cluster| cluster.ids().into_iter().all(|id| is_prepared(cluster, id))));
     cluster.ids().into_iter().for_each(|id| cluster.crash(id));
     let moved: BTreeMap<NodeId, String> = (1..=3).map(|id| (n(id), format!("elsewhere{id}:1"))).collect();
     for id in cluster.ids() {

@@ -233,13 +233,7 @@ fn local_read_waits_for_a_snapshot_to_be_restored() {
 fn local_read_of_any_revision_waits_while_a_snapshot_is_restored() {
     let (mut cluster, follower, writes) = with_follower_behind_a_snapshot();
     cluster.heal();
-    let until = cluster.now.after(Duration::from_secs(60));
-    while !cluster.replica(follower).is_restoring() {
-        assert!(cluster.now < until, "no snapshot arrives");
-        if !cluster.step() {
-            cluster.pass_time_to(until);
-        }
-    }
+    assert!(cluster.step_until(|cluster| cluster.replica(follower).is_restoring()));
     cluster.stalled.insert(follower);
     let read = cluster.read_local(follower, 0);
     cluster.run_for(Duration::from_millis(50));

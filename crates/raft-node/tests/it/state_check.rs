@@ -267,12 +267,7 @@ fn hashes_are_ignored_while_the_state_is_being_replaced() {
     // A snapshot is in flight to it, as the others' logs are compacted. The round is still open.
     cluster.heal();
     let is_restoring = |cluster: &Cluster| cluster.replica(n(3)).status().is_restoring;
-    while !is_restoring(&cluster) {
-        if !cluster.step() {
-            let soon = cluster.now.after(Duration::from_millis(10));
-            cluster.pass_time_to(soon);
-        }
-    }
+    assert!(cluster.step_until(is_restoring));
     for from in [1, 2] {
         say(&mut cluster, from, PeerMessage::StateHash { index: old, hash: 1 });
     }

@@ -235,6 +235,17 @@ impl<P: Program> Rig<P> {
         self.run_within(PATIENCE, condition)
     }
 
+    /// Like [`Rig::run_until`], but for a condition that may hold only between two steps.
+    pub fn step_until(&mut self, condition: impl Fn(&Self) -> bool) -> bool {
+        let until = self.now.after(PATIENCE);
+        while !condition(self) && self.now < until {
+            if !self.step() {
+                self.pass_time_to(until);
+            }
+        }
+        condition(self)
+    }
+
     fn run_within(&mut self, limit: Duration, condition: impl Fn(&Self) -> bool) -> bool {
         let until = self.now.after(limit);
         self.drain();
