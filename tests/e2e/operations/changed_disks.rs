@@ -22,6 +22,10 @@ fn files(directory: &Path, prefix: &str) -> Vec<PathBuf> {
     paths.filter(|path| path.is_file() && path.file_name().unwrap().to_str().unwrap().starts_with(prefix)).collect()
 }
 
+fn has_snapshot(data: &Path) -> bool {
+    files(data, "snapshot-").iter().any(|file| file.extension().is_none())
+}
+
 fn while_paused(node: &Node, act: impl FnOnce(&Path)) {
     node.pause();
     act(node.data());
@@ -61,13 +65,28 @@ fn a_node_writes_its_deleted_files_again() {
                 fs::remove_file(file).unwrap();
             }
         });
-        until(
-            || done(&cluster.ctl(), &filler),
-            |_| files(&data, "snapshot-").iter().any(|file| file.extension().is_none()),
-        );
+        until(|| done(&cluster.ctl(), &filler), |_| has_snapshot(&data));
     }
     check_survives(&mut cluster, |data| fs::remove_dir_all(data).unwrap());
     check_survives(&mut cluster, |data| files(data, "").iter().for_each(|file| fs::write(file, "").unwrap()));
+}
+
+#[test]
+fn a_node_that_is_stopped_right_after_a_deletion_writes_its_files_first() {
+    let mut cluster = Cluster::start_with(1, &["--snapshot-threshold", "16KiB"]);
+    let data = cluster.node(1).data().to_owned();
+    let filler = format!("set filler {}", "x".repeat(8_000));
+
+    // The first deletion happens before there is a snapshot.
+    for count in ["1", "2"] {
+        done(&cluster.ctl(), "incr count");
+        while_paused(cluster.node(1), |data| fs::remove_dir_all(data).unwrap());
+        assert!(cluster.node(1).terminate().success());
+
+        cluster.node(1).start();
+        assert_eq!(done(&cluster.ctl(), "get count")["value"], count);
+        until(|| done(&cluster.ctl(), &filler), |_| has_snapshot(&data));
+    }
 }
 
 #[test]
@@ -130,6 +149,7 @@ fn a_rolled_back_node_does_not_count_until_it_has_rejoined() {
     cluster.node(1).start();
     assert_eq!(cluster.node(3).wait().code(), Some(1));
     cluster.node(3).start();
+    assert!(!http::get(&cluster.address(3), "/readyz?verbose").unwrap().1.contains("recover`"));
     until(|| cluster.ctl().run(&["member", "add", &cluster.member(3), "--wait"]), |answer| answer.code == 0);
     cluster.node(1).kill();
     assert_eq!(done(&cluster.ctl(), "get a")["value"], "2");

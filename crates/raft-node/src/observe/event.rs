@@ -332,7 +332,7 @@ impl std::fmt::Display for NodeEvent {
             Self::DamageFound { damage } => write!(f, "{damage}; found by scrubbing, rewriting from memory"),
             Self::DamageMended { damage, floor: None } => write!(f, "{damage}; repaired, no entries are missing"),
             Self::DamageMended { damage, floor: Some(floor) } => write!(f, "{damage}; repaired: entries up to {floor} may be missing; fetching them from peers"),
-            Self::FileLost { path } => write!(f, "{path} was deleted or replaced under the running node, which is writing its files again; do not stop the node before they are complete, and keep clean-up jobs out of its data directory"),
+            Self::FileLost { path } => write!(f, "{path} was deleted or replaced under the running node, which is writing its files again; do not kill the node before they are complete, and keep clean-up jobs out of its data directory"),
             Self::FilesForbidden { path } => write!(f, "the node may no longer open the files in {path}, and will stop when it needs a new one; restore their owner and permissions"),
             Self::FilesIntact => f.write_str("the data directory is complete again"),
             Self::DiskOutdated { witness, evidence } => write!(f, "{witness} knows that {evidence}: {}", Trouble::DiskOutdated),

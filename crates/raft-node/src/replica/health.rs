@@ -6,6 +6,7 @@ use std::time::Duration;
 use raft_core::Instant;
 
 use super::Replica;
+use super::membership::is_unconfigured;
 use super::shared::Shared;
 use crate::machine::StateMachine;
 use crate::messages::answer::{Answer, Failure};
@@ -128,11 +129,14 @@ impl<M: StateMachine, W> Replica<M, W> {
         let lag = self.shared.apply_lag.at(now);
         let commit_lag = self.catch_ups.commit_lag.at(now);
 
+        // No leader speaks to a new disk before it has been admitted, which is no reason for a recovery.
+        let is_rejoining = self.raft().is_some_and(is_unconfigured);
+
         if self.witness.is_outdated() {
             Some(Trouble::DiskOutdated)
         } else if self.is_restoring() {
             Some(Trouble::Restoring)
-        } else if self.is_recovering() && self.leader().is_none() {
+        } else if self.is_recovering() && self.leader().is_none() && !is_rejoining {
             Some(Trouble::LogIncomplete)
         } else if self.is_quarantined() {
             Some(Trouble::NoState)

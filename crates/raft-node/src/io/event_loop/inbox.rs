@@ -136,6 +136,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
                 self.report(Completion::Disk { done, took: Some(took) });
             }
             log_writer::Outcome::Checked(check) => self.report(Completion::FileCheck(check)),
+            log_writer::Outcome::FilesComplete => self.awaits_files_until = None,
         }
         Ok(())
     }
@@ -157,7 +158,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             HandleRequest::KeepSnapshot { covers, sender } => {
                 self.report(Event::KeepSnapshot { covers, answer: sender })
             }
-            HandleRequest::Stop => self.begin_stop(),
+            HandleRequest::Stop => self.begin_requested_stop(),
 
             HandleRequest::Call(function) if self.server.replica().is_lent() => self.postponed.push(function),
             HandleRequest::Call(function) | HandleRequest::Query(function) => self.server.with_service(function),

@@ -44,6 +44,8 @@ use crate::server::work::{Next, Work};
 
 /// How long a stopped node waits for clients to read their last responses.
 const LAST_RESPONSES_LIMIT: Duration = Duration::from_secs(1);
+/// How long a stop waits for lost files to be written again. A process is to end within five seconds.
+const LOST_FILES_LIMIT: Duration = Duration::from_secs(4);
 
 /// The event loop and what it owns.
 pub(super) struct EventLoop<M: StateMachine, S: Service<M>> {
@@ -65,6 +67,8 @@ pub(super) struct EventLoop<M: StateMachine, S: Service<M>> {
     pub(super) awaited_level: watch::Sender<Option<u32>>,
     pub(super) events: broadcast::Sender<NodeEvent>,
 
+    /// Set while a stop waits for the data directory to be complete.
+    pub(super) awaits_files_until: Option<Instant>,
     /// Cancelled when the node stops accepting connections.
     pub(super) closing: CancellationToken,
     /// The tasks that serve clients.
@@ -128,6 +132,9 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             match self.execute(now, work) {
                 Next::Drain => {}
                 Next::Wait => break ControlFlow::Continue(()),
+                Next::Exit if self.awaits_files_until.is_some_and(|until| now < until) => {
+                    break ControlFlow::Continue(());
+                }
                 Next::Exit => break ControlFlow::Break(()),
                 Next::Fail(error) => return Err(error),
             }
@@ -225,6 +232,15 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
     }
 
     // --- stopping ------------------------------------------------------------------------------------------------
+
+    /// Memory may have the only copy of files that were just deleted. A node that is merely dropped does not look for
+    /// them, because its program may be removing the directory.
+    fn begin_requested_stop(&mut self) {
+        if !self.server.is_stopping() && self.jobs.request_complete_files() {
+            self.awaits_files_until = Some(self.clock.now().after(LOST_FILES_LIMIT));
+        }
+        self.begin_stop();
+    }
 
     fn begin_stop(&mut self) {
         if self.server.is_stopping() {

@@ -194,6 +194,7 @@ fn connect<M: StateMachine, S: Service<M>>(
 
     let event_loop = EventLoop {
         disk,
+        awaits_files_until: None,
         server,
         clock,
         links: Links::new(dialer, config.dial.clone(), peer_reports),

@@ -31,6 +31,16 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// How often the directory is checked.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
+/// How often it is checked while a stop waits for lost files.
+const LAST_CHECKS_INTERVAL: Duration = Duration::from_millis(50);
+
+#[derive(Debug)]
+pub(crate) enum Order {
+    Job(DiskJob),
+    /// Check the directory now, and then until it is complete.
+    CompleteFiles,
+}
+
 /// An error has ended the thread.
 pub(crate) type Report = Result<Outcome, WriteError>;
 
@@ -39,12 +49,14 @@ pub(crate) enum Outcome {
     /// A completed job, with the duration of its batch.
     Done(DiskCompletion, Duration),
     Checked(FileCheck),
+    /// The answer to [`Order::CompleteFiles`].
+    FilesComplete,
 }
 
 /// The event loop's end of the disk thread.
 #[derive(Debug)]
 pub(crate) struct DiskThread {
-    pub(crate) jobs: SyncSender<DiskJob>,
+    pub(crate) jobs: SyncSender<Order>,
     /// Closed when the thread has ended.
     pub(crate) reports: mpsc::Receiver<Report>,
     pub(crate) thread: JoinHandle<()>,
@@ -70,7 +82,7 @@ where
 
 fn work<D: Disk>(
     storage: &mut Storage<D>,
-    jobs: &Receiver<DiskJob>,
+    jobs: &Receiver<Order>,
     report: &mpsc::Sender<Report>,
     logger: &Logger,
 ) -> Result<(), WriteError> {
@@ -79,6 +91,8 @@ fn work<D: Disk>(
     // Set only while the disk is full.
     let mut retry_at = None;
     let mut check_at = Instant::now() + CHECK_INTERVAL;
+    let mut is_completing = false;
+
     loop {
         if queue.is_full() {
             retry_at.get_or_insert_with(|| Instant::now() + RETRY_INTERVAL);
@@ -88,10 +102,19 @@ fn work<D: Disk>(
         let wakeup = wait(jobs, &queue, is_marked, retry_at, check_at);
         let began = Instant::now();
         let done = match wakeup {
-            Wakeup::Job(first) => {
+            Wakeup::Order(first) => {
+                let mut batch = Vec::new();
+                for order in std::iter::once(first).chain(jobs.try_iter().take(MAX_WAITING_JOBS)) {
+                    match order {
+                        Order::Job(job) => batch.push(job),
+                        Order::CompleteFiles => {
+                            is_completing = true;
+                            check_at = began;
+                        }
+                    }
+                }
+
                 is_marked = false;
-                let mut batch = vec![first];
-                batch.extend(jobs.try_iter().take(MAX_WAITING_JOBS));
                 queue.run_jobs(storage, batch)?
             }
             Wakeup::Idle => {
@@ -105,9 +128,15 @@ fn work<D: Disk>(
             Wakeup::CheckDue => {
                 let mut done = Vec::new();
                 let check = queue.check_files(storage, &mut done)?;
-                check_at = Instant::now() + CHECK_INTERVAL;
+                let is_complete = !matches!(check, FileCheck::Lost(_));
+
                 // The loop may have ended.
                 let _ = report.blocking_send(Ok(Outcome::Checked(check)));
+                if is_complete && std::mem::take(&mut is_completing) {
+                    let _ = report.blocking_send(Ok(Outcome::FilesComplete));
+                }
+
+                check_at = Instant::now() + if is_completing { LAST_CHECKS_INTERVAL } else { CHECK_INTERVAL };
                 done
             }
             Wakeup::Closed => break,
@@ -129,7 +158,7 @@ fn work<D: Disk>(
 }
 
 enum Wakeup {
-    Job(DiskJob),
+    Order(Order),
     /// No job for a while.
     Idle,
     /// The full disk is to be retried.
@@ -141,7 +170,7 @@ enum Wakeup {
 }
 
 fn wait(
-    jobs: &Receiver<DiskJob>,
+    jobs: &Receiver<Order>,
     queue: &DiskQueue,
     is_marked: bool,
     retry_at: Option<Instant>,
@@ -154,7 +183,7 @@ fn wait(
 
     let Some(retry_at) = retry_at else {
         return match jobs.recv_timeout(if is_marked { until_check } else { IDLE }) {
-            Ok(job) => Wakeup::Job(job),
+            Ok(order) => Wakeup::Order(order),
             Err(RecvTimeoutError::Timeout) if is_marked => Wakeup::CheckDue,
             Err(RecvTimeoutError::Timeout) => Wakeup::Idle,
             Err(RecvTimeoutError::Disconnected) => Wakeup::Closed,
@@ -170,7 +199,7 @@ fn wait(
         return Wakeup::RetryDue;
     }
     match jobs.recv_timeout(left) {
-        Ok(job) => Wakeup::Job(job),
+        Ok(order) => Wakeup::Order(order),
         Err(RecvTimeoutError::Timeout) => Wakeup::RetryDue,
         Err(RecvTimeoutError::Disconnected) => Wakeup::Closed,
     }

@@ -31,7 +31,7 @@ pub(super) struct Threads<M> {
 
 /// The queues to the threads. A job for a thread that has ended is dropped, since [`Reports`] shows that end.
 pub(super) struct JobQueues<M> {
-    disk: SyncSender<DiskJob>,
+    disk: SyncSender<log_writer::Order>,
     snapshots: SyncSender<SnapshotJob<M>>,
     machine: SyncSender<MachineJob>,
     log_reads: SyncSender<LogRead>,
@@ -94,12 +94,17 @@ impl<M: StateMachine> Threads<M> {
 impl<M> JobQueues<M> {
     pub(super) fn submit_disk_jobs(&self, jobs: Vec<DiskJob>) {
         for job in jobs {
-            if let Err(TrySendError::Full(job)) = self.disk.try_send(job) {
+            if let Err(TrySendError::Full(job)) = self.disk.try_send(log_writer::Order::Job(job)) {
                 let text = format!("{MAX_WAITING_JOBS} jobs are waiting for the disk; pausing until it catches up");
                 self.logger.warn(Subject::Node, text);
                 self.wait_for_disk(&self.disk, job);
             }
         }
+    }
+
+    /// Returns whether the disk will answer. One that is stalled could not write lost files anyway.
+    pub(super) fn request_complete_files(&self) -> bool {
+        self.disk.try_send(log_writer::Order::CompleteFiles).is_ok()
     }
 
     /// This queue hardly fills up: the machine waits for its chunks to be written, and there is one chunk per peer to
