@@ -77,7 +77,9 @@ fn only_what_the_named_entry_has_removed_comes_back_and_only_once() {
             ctl.run(&["del", "lost"]);
         };
         revert_after(&ctl, source, colleague, "another client is running the same revert");
-        assert!(revert(&ctl, source, "--all --merge left", 0).stderr.contains("left 1 key alone that an earlier run"));
+        for flags in ["--all --merge left", "--all --overwrite", "--all --ttl 1h --with-locks"] {
+            assert!(revert(&ctl, source, flags, 0).stderr.contains("left 1 key alone that an earlier run"));
+        }
         assert_eq!(redis(&cluster, "EXISTS lost drained"), [0_i64.into()]);
         assert_eq!(ctl.run(&["get", "lost"]).code, 1);
     }

@@ -80,8 +80,9 @@ impl Command for FromBackup {
             sink.send(&Omitted(counts.writes() - shown_writes));
         }
 
-        let journals = [store.journal.found().map(|name| name.to_vec()), redis.journal.found()];
-        for name in journals.iter().flatten() {
+        let of_store = store.journals().filter_map(|journal| journal.found().map(|name| name.to_vec()));
+        let journals = Vec::from_iter(of_store.chain(redis.journal.found()));
+        for name in &journals {
             sink.send(&Note(journal::found_note(name)));
         }
         if counts.writes() > 0 {
@@ -96,7 +97,7 @@ impl Command for FromBackup {
         // If nobody reads the plan, as in `revert .. | head`, it is not carried out.
         let is_dry_run = options.is_dry_run || !is_read;
         // An earlier run may have left nothing to do but to delete its journals.
-        let has_work = !is_dry_run && (counts.writes() > 0 || journals.iter().any(Option::is_some));
+        let has_work = !is_dry_run && (counts.writes() > 0 || !journals.is_empty());
         let can_resume = !risks.contains(&Risk::NoJournal);
         let rest = has_work.then(|| Apply(Arc::new(Plan { options, contents, store, redis, counts, can_resume })));
         Ok(Reverted { counts, is_dry_run, rest })
@@ -135,7 +136,9 @@ impl Plan {
         {
             self.redis.journal.delete(&mut cluster).await;
         }
-        self.store.journal.delete(session.client()).await;
+        for journal in self.store.journals() {
+            journal.delete(session.client()).await;
+        }
     }
 }
 

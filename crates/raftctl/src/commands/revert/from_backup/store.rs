@@ -22,7 +22,45 @@ pub(super) struct StorePlan {
     decisions: Vec<Decision>,
     /// The revision with which the backup was compared.
     seen: Revision,
-    pub(super) journal: StoreJournal,
+    journal: StoreJournal,
+    earlier_runs: Vec<EarlierRun>,
+}
+
+impl StorePlan {
+    pub(super) fn journals(&self) -> impl Iterator<Item = &StoreJournal> {
+        self.earlier_runs.iter().map(|run| &run.journal).chain([&self.journal])
+    }
+}
+
+/// A run with fewer flags. Its output advises more flags, which must not bring back what workers have consumed since.
+#[derive(Debug)]
+struct EarlierRun {
+    with_ttl: bool,
+    with_locks: bool,
+    journal: StoreJournal,
+}
+
+impl EarlierRun {
+    async fn find(client: &Client, origin: &[u8], keys: &Keys, flags: [bool; 3]) -> Result<Vec<Self>, CommandError> {
+        let all = (0..8).map(|bits| [1, 2, 4].map(|bit| bits & bit != 0));
+        let is_fewer = |other: &[bool; 3]| *other != flags && other.iter().zip(flags).all(|(then, now)| now || !then);
+
+        let mut runs = Vec::new();
+        for other @ [with_ttl, with_locks, _] in all.filter(is_fewer) {
+            let journal = StoreJournal::read(client, origin, keys, &other).await?;
+            if journal.found().is_some() {
+                runs.push(Self { with_ttl, with_locks, journal });
+            }
+        }
+        Ok(runs)
+    }
+
+    fn has_handled(&self, key: &Bytes, lease: &[u8], expiries: &Expiries<'_>) -> bool {
+        let was_skipped = !self.with_ttl && expiries.remaining(lease).is_none();
+        let was_left = !self.with_locks && is_lock(expiries.contents, key, lease);
+
+        self.journal.covers(key) && !was_skipped && !was_left
+    }
 }
 
 pub(super) async fn plan(
@@ -36,6 +74,7 @@ pub(super) async fn plan(
     }
     let flags = [options.ttl_ms.is_some(), options.with_locks, options.overwrites];
     let mut journal = StoreJournal::read(client, &contents.origin, &options.keys, &flags).await?;
+    let earlier_runs = EarlierRun::find(client, &contents.origin, &options.keys, flags).await?;
     let mut present = Reader::start(client, &options.keys, None).await?;
     let expiries = Expiries::read(client, options, contents).await?;
 
@@ -52,6 +91,7 @@ pub(super) async fn plan(
             _ if !options.with_locks && is_lock(contents, &key, &lease) => Decision::Lock,
             _ if journal.covers(&key) => Decision::Earlier,
             Some(_) => Decision::Overwrite,
+            None if earlier_runs.iter().any(|run| run.has_handled(&key, &lease, &expiries)) => Decision::Earlier,
             None => Decision::Set,
         };
         ledger.add(decision, &key);
@@ -73,7 +113,7 @@ pub(super) async fn plan(
     if writes >= MAX_OPS || (writes > 1 && total_bytes > MAX_BYTES) {
         ledger.risks.insert(Risk::SeveralRevisions);
     }
-    Ok(StorePlan { decisions, seen: present.revision(), journal })
+    Ok(StorePlan { decisions, seen: present.revision(), journal, earlier_runs })
 }
 
 fn lease_id(stored: &[u8]) -> Option<LeaseId> {
@@ -152,8 +192,12 @@ impl<'a> Expiries<'a> {
         Ok(Self { client, contents, living: same.map(|((id, _), _)| *id).collect(), fallback_ttl_ms: options.ttl_ms })
     }
 
-    /// `None` if a key with this stored lease ID has expired.
     fn of(&self, lease: &[u8]) -> Option<PutLease> {
+        self.remaining(lease).or(self.fallback_ttl_ms.map(|ttl_ms| PutLease::Own { ttl_ms }))
+    }
+
+    /// `None` if a key with this stored lease ID has expired.
+    fn remaining(&self, lease: &[u8]) -> Option<PutLease> {
         let Some(id) = lease_id(lease) else {
             return Some(PutLease::None);
         };
@@ -163,7 +207,7 @@ impl<'a> Expiries<'a> {
         // A granted lease that has ended stood for a holder that is gone, whatever time it had left.
         let own = self.contents.leases.get(&id).filter(|lease| lease.is_of_key);
         let left_ms = own.map(|lease| lease.left_ms.saturating_sub(self.age().as_millis() as u64));
-        left_ms.filter(|left_ms| *left_ms > 0).or(self.fallback_ttl_ms).map(|ttl_ms| PutLease::Own { ttl_ms })
+        left_ms.filter(|left_ms| *left_ms > 0).map(|ttl_ms| PutLease::Own { ttl_ms })
     }
 
     /// Cluster time gives the age of a backup of this cluster, and only the file's date that of another.
