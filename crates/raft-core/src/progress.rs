@@ -236,8 +236,9 @@ impl Progress {
         self.matched = index;
         self.next = self.next.max(index.next());
         match &mut self.state {
+            // It answers an earlier message. In a stream, the mismatch of the probe would look like a loss.
+            ProgressState::Probe(_) if index.next() < self.next => {}
             ProgressState::Probe(_) => {
-                self.next = index.next();
                 self.state = ProgressState::Replicate(Inflight::new(now));
             }
             ProgressState::Replicate(inflight) => inflight.free_to(index, now),

@@ -120,6 +120,29 @@ fn a_probe_with_entries_is_not_repeated_as_a_snapshot() {
     assert_eq!(cluster.raft(n(3)).log().last_index(), LogIndex(5));
 }
 
+/// The reply to the first probe reveals the restart, and so causes a second probe.
+#[test]
+fn a_restarted_follower_gets_its_entries_once() {
+    let mut cluster = cluster_without_n3();
+    cluster.step(n(1), Input::Unreachable { peer: n(3) });
+    cluster.restart(n(3));
+    cluster.heal();
+    cluster.wake_for_heartbeat(n(1));
+
+    let mut sent_entries = 0;
+    while !cluster.queue(n(3), n(1)).is_empty() {
+        for packet in cluster.queue(n(3), n(1)) {
+            if let Body::AppendEntries { entries, .. } = &packet.message.body {
+                sent_entries += entries.len();
+            }
+        }
+        while cluster.deliver_one(n(3), n(1)) {}
+        while cluster.deliver_one(n(1), n(3)) {}
+    }
+
+    assert_eq!((sent_entries, cluster.raft(n(3)).log().last_index()), (3, LogIndex(4)));
+}
+
 #[test]
 fn an_empty_probe_does_not_delay_compaction() {
     let mut cluster = cluster_without_n3();
