@@ -16,7 +16,7 @@ use redis_state::{Progress, State};
 
 pub use self::restoring::MachineCheck;
 
-const _: () = assert!(redis_state::LARGE_VALUES_LEVEL <= FEATURE_LEVEL);
+const _: () = assert!(redis_state::FIELD_EXPIRY_LEVEL <= FEATURE_LEVEL);
 
 /// A [`KvStore`] driven by the log, with the data of Redis clients beside it.
 #[derive(Clone, Debug)]

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use redis_state::{Entry, LARGE_VALUES_LEVEL, Progress, State};
+use redis_state::{Entry, FIELD_EXPIRY_LEVEL, Progress, State};
 
 use crate::batches::Request;
 use crate::environment::{Anybody, ClientId, Clock, Peer, Settings, User};
@@ -69,7 +69,7 @@ impl Bench {
     pub fn new(settings: Settings) -> Self {
         let clock = ManualClock(Rc::new(Cell::new(Duration::from_secs(1_700_000_000))));
         let mut replicas: [State; 2] = Default::default();
-        replicas.iter_mut().for_each(|replica| replica.set_feature_level(LARGE_VALUES_LEVEL));
+        replicas.iter_mut().for_each(|replica| replica.set_feature_level(FIELD_EXPIRY_LEVEL));
         let executor = begin(&mut replicas, &settings, &clock);
         Self {
             executor,

@@ -10,6 +10,10 @@ pub const FEATURE_LEVEL: u32 = 5;
 #[doc(hidden)]
 pub const LARGE_VALUES_LEVEL: u32 = 6;
 
+/// The feature level from which the fields of a hash may have deadlines.
+#[doc(hidden)]
+pub const FIELD_EXPIRY_LEVEL: u32 = 7;
+
 /// The key of the pair that marks a map with the second version of the layouts.
 ///
 /// The feature level cannot serve as that mark, because a backup is restored into a new cluster, which has a level of its own.

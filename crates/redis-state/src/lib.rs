@@ -45,7 +45,7 @@ pub mod usage;
 pub use change::Change;
 pub use draft::{Draft, Mark};
 pub use entry::{Entry, Part, Progress};
-pub use level::{FEATURE_LEVEL, LARGE_VALUES_LEVEL};
+pub use level::{FEATURE_LEVEL, FIELD_EXPIRY_LEVEL, LARGE_VALUES_LEVEL};
 pub use snapshot::{Restoring, Snapshot, SnapshotError};
 pub use state::State;
 #[doc(hidden)]
