@@ -29,7 +29,7 @@ mod system {
         // The queue belongs to the disk, whose folder contains the partition's.
         let places = [format!("{device}/queue"), format!("{device}/../queue")];
         let stated = places.iter().find_map(|queue| fs::read_to_string(format!("{queue}/physical_block_size")).ok())?;
-        stated.trim().parse().ok()
+        stated.trim().parse().ok().filter(|size_bytes| *size_bytes > 0)
     }
 
     /// Disables copy-on-write, where the file system has it. With it, overwriting filler would need new space, and a full

@@ -28,7 +28,7 @@ mod system {
     pub(crate) fn resident_bytes() -> Option<u64> {
         let status = fs::read_to_string("/proc/self/status").ok()?;
         let size = status.lines().find_map(|line| line.strip_prefix("VmRSS:")?.strip_suffix("kB"))?;
-        size.trim().parse::<u64>().ok()?.checked_mul(1_024)
+        size.trim().parse::<u64>().ok().filter(|size_kib| *size_kib > 0)?.checked_mul(1_024)
     }
 
     pub(crate) fn open_files() -> Option<u64> {

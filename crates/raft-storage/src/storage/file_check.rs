@@ -175,8 +175,9 @@ impl<D: Disk> Storage<D> {
 
         previous.into_iter().find_map(|(name, before)| {
             let now = *self.expected.stamps.get(&name)?;
-            // A server may take a snapshot again under the same name.
-            let is_retaken = snapshot::is_snapshot(&name) && now.inode != before.inode;
+            // A server may take a snapshot again under the same name. Without inode numbers, that looks like any other change.
+            let may_be_new_file = now.inode != before.inode || now.inode == 0;
+            let is_retaken = snapshot::is_snapshot(&name) && may_be_new_file;
             (now != before && !is_retaken).then_some(name)
         })
     }

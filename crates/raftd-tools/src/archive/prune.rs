@@ -75,7 +75,9 @@ impl Pruning {
         let logs = catalog.logs.iter().filter(|log| log.last <= first_kept.index).map(|log| Name::Log(*log));
         let unused =
             pieces.map(|&(base, number)| Name::Piece(base, number)).chain(logs).map(|name| timeline.full_name(name));
-        let abandoned = catalog.unfinished.iter().filter(|(_, at)| *at <= WallTime::now().before(ABANDONED_AFTER));
+        // A file system without times reports 1970, even for a file that is being written.
+        let long_ago = WallTime(1)..=WallTime::now().before(ABANDONED_AFTER);
+        let abandoned = catalog.unfinished.iter().filter(|(_, at)| long_ago.contains(at));
         Self {
             descriptions: old.iter().map(|base| timeline.full_name(Name::Base(*base))).collect(),
             others: unused.chain(abandoned.map(|(name, _)| timeline.full_name(name))).collect(),

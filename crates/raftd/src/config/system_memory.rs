@@ -85,7 +85,7 @@ impl Version {
     }
 
     fn limits_in(self, folder: &Path) -> [Option<u64>; 2] {
-        let number_in = |file| read(&folder.join(file)).trim().parse().ok();
+        let number_in = |file| limit_in(read(&folder.join(file)).trim());
         match self {
             Self::V1 => {
                 let inherited = number_after("hierarchical_memory_limit", &folder.join("memory.stat"));
@@ -134,7 +134,12 @@ fn unescape(path: &str) -> PathBuf {
 fn number_after(label: &str, file: &Path) -> Option<u64> {
     let text = read(file);
     let rest = text.lines().find_map(|line| line.strip_prefix(label))?;
-    rest.split_whitespace().next()?.parse().ok()
+    limit_in(rest.split_whitespace().next()?)
+}
+
+/// No process runs without memory, so a zero comes from a sandbox that has no figure.
+fn limit_in(word: &str) -> Option<u64> {
+    word.parse().ok().filter(|limit| *limit > 0)
 }
 
 /// A missing file is empty. One mount whose name is not UTF-8 must not hide the others.
@@ -166,6 +171,13 @@ mod tests {
         assert_eq!(available(&[MACHINE, IN_V2, ("sys/fs/cgroup/a/b/memory.low", "5\n")]), Some(8_192));
         let unlimited = ("sys/fs/cgroup/memory/a/b/memory.limit_in_bytes", "9223372036854771712\n");
         assert_eq!(available(&[MACHINE, IN_V1, unlimited]), Some(8_192));
+    }
+
+    #[test]
+    fn a_zero_is_no_limit_and_hides_no_other() {
+        let no_machine = ("proc/meminfo", "MemTotal: 0 kB\n");
+        let no_group = ("sys/fs/cgroup/a/b/memory.max", "0\n");
+        assert_eq!(available(&[no_machine, IN_V2, no_group, ("sys/fs/cgroup/a/memory.max", "500\n")]), Some(500));
     }
 
     #[test]

@@ -103,7 +103,11 @@ pub(crate) async fn serve<S: Site>(site: Arc<S>, http: HttpConnection) {
     };
     let end = wait_for_end(&requested, visit, (!is_http2).then(|| stream.socket().clone()));
     let socket = stream.socket().clone();
-    let moved_bytes = move || socket.acknowledged_bytes().unwrap_or(0) + socket.received_bytes().unwrap_or(0);
+    let moved_bytes = move || {
+        // Where the system does not count acknowledgements, a download still shows in what its buffer accepts.
+        let sent_bytes = socket.acknowledged_bytes().unwrap_or_else(|| socket.written_bytes());
+        sent_bytes + socket.received_bytes().unwrap_or(0)
+    };
     let drained = wait_for_drain(moved_bytes, &visit.stopping);
     let served: Result<(), Box<dyn Error + Send + Sync>> = if is_http2 {
         serve_http2::<S, _>(stream, site.body_room(), respond, end, drained).await.map_err(Box::from)

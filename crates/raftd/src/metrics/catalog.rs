@@ -120,9 +120,11 @@ fn connections(all: &mut Families, registry: &Registry, tls: &Tls) {
 fn process(all: &mut Families, limits: &mut Vec<Limit>, system: &System) {
     if let Some(disk) = system.disk() {
         all.gauge("raftd_disk_data_bytes", "Space that the data directory takes.").set(disk.data_bytes);
+    }
+    if let Some(volume) = system.disk().and_then(|disk| disk.volume) {
         all.gauge("raftd_disk_available_bytes", "Free space of the data directory's file system.")
-            .set(disk.available_bytes);
-        all.gauge("raftd_disk_size_bytes", "Size of the data directory's file system.").set(disk.size_bytes);
+            .set(volume.available_bytes);
+        all.gauge("raftd_disk_size_bytes", "Size of the data directory's file system.").set(volume.size_bytes);
     }
     all.gauge("process_start_time_seconds", "Start of the process, as a Unix time.")
         .set(system.start_time.as_secs_f64());

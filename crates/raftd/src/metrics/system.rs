@@ -5,6 +5,7 @@ use std::path::Path;
 use std::time::{Duration, Instant, SystemTime};
 use std::{fs, io};
 
+use rustix::fs::{StatVfs, statvfs};
 use rustix::process::{Resource, getrlimit};
 use rustix::time::{ClockId, clock_gettime};
 use tokio::sync::watch;
@@ -24,8 +25,23 @@ pub(super) struct System {
 pub(super) struct DiskSpace {
     /// The space that the files of the data directory take.
     pub(super) data_bytes: u64,
+    pub(super) volume: Option<Volume>,
+}
+
+/// The file system that has the data directory.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Volume {
     pub(super) available_bytes: u64,
     pub(super) size_bytes: u64,
+}
+
+impl Volume {
+    /// A file system that does not know its size reports zeros, which would look like a full disk.
+    fn of(reported: &StatVfs) -> Option<Self> {
+        let size_bytes = reported.f_blocks.saturating_mul(reported.f_frsize);
+        let available_bytes = reported.f_bavail.saturating_mul(reported.f_frsize);
+        (size_bytes > 0).then_some(Self { available_bytes, size_bytes })
+    }
 }
 
 impl System {
@@ -49,13 +65,11 @@ impl System {
 }
 
 fn disk_space(data_dir: &Path) -> io::Result<DiskSpace> {
-    let file_system = rustix::fs::statvfs(data_dir)?;
     // A file may be removed meanwhile.
     let files = fs::read_dir(data_dir)?.filter_map(|file| file.ok()?.metadata().ok());
     Ok(DiskSpace {
         data_bytes: files.map(|file| file.blocks().saturating_mul(512)).fold(0, u64::saturating_add),
-        available_bytes: file_system.f_bavail.saturating_mul(file_system.f_frsize),
-        size_bytes: file_system.f_blocks.saturating_mul(file_system.f_frsize),
+        volume: statvfs(data_dir).ok().as_ref().and_then(Volume::of),
     })
 }
 
@@ -65,4 +79,16 @@ pub(super) fn cpu_time() -> Duration {
 
 pub(super) fn max_open_files() -> u64 {
     getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_volume_without_a_size_is_unknown_and_not_full() {
+        let full = StatVfs { f_blocks: 8, f_bavail: 0, f_frsize: 512, ..statvfs(".").unwrap() };
+        assert_eq!(Volume::of(&full).unwrap().available_bytes, 0);
+        assert!(Volume::of(&StatVfs { f_blocks: 0, ..full }).is_none());
+    }
 }

@@ -32,7 +32,7 @@ pub(super) fn statistics(node: &NodeSample, system: &System) -> NodeStatistics {
     statistics.cpu_ms = system::cpu_time().as_millis() as u64;
     statistics.resident_bytes = platform::resident_bytes();
     statistics.data_bytes = disk.map(|disk| disk.data_bytes);
-    statistics.available_bytes = disk.map(|disk| disk.available_bytes);
+    statistics.available_bytes = disk.and_then(|disk| disk.volume).map(|volume| volume.available_bytes);
     statistics.keys = node.keys as u64;
     statistics.live_bytes = node.used("quota_bytes");
     statistics.quota_bytes = node.quota_bytes;

@@ -103,7 +103,7 @@ impl Contents {
         let position = [index, rest.revision.0, stamp.0, summary.progress.epoch, summary.progress.parts];
         let origin = [position.map(u64::to_le_bytes).as_flattened(), &summary.hash.to_le_bytes()].concat();
         let metadata = if let Source::File(path) = source { path.metadata() } else { file.metadata() };
-        let date = metadata.and_then(|metadata| metadata.modified()).ok();
+        let date = metadata.and_then(|metadata| metadata.modified()).ok().filter(|date| *date > SystemTime::UNIX_EPOCH);
         let redis = RedisContents { heads: redis.heads.finish()?, elements: redis.elements.finish()?, ..redis };
         Ok(Self { store: store.finish()?, leases: rest.leases, stamp, date, redis, omits_redis, extent, origin })
     }
