@@ -1,11 +1,11 @@
-//! What the executor remembers about connections. None of it is replicated, so it ends with the epoch.
+//! What the executor remembers about connections. None of it is replicated: the next executor learns it from their sessions.
 //!
 //! | file | content |
 //! |---|---|
 //! | `client` | one connection |
 //! | `incoming`, `outgoing` | its requests that have not run, and its replies between their commit and its socket |
 //! | `parcel`, `outbox` | the replies of a round for one connection; all connections, and their replies |
-//! | `postponed`, `closures` | whose request must run again; why the server ends a connection |
+//! | `postponed` | whose request must run again |
 //! | `channels` | who has subscribed to what |
 //! | `watches` | who has sent `WATCH` for which key |
 //! | `tracking` | who may have cached which key |
@@ -13,7 +13,6 @@
 
 mod channels;
 mod client;
-mod closures;
 mod incoming;
 mod outbox;
 mod outgoing;
@@ -25,11 +24,10 @@ mod watches;
 
 pub(crate) use self::channels::{Channels, Subscription};
 pub(crate) use self::client::{Client, Replies, Transaction};
-pub use self::closures::{Closures, Reason};
-pub(crate) use self::incoming::request_bytes;
+pub(crate) use self::incoming::{Incoming, request_bytes};
 pub(crate) use self::outbox::Clients;
 pub(crate) use self::parcel::Parcel;
-pub use self::parcel::{Close, Delivery};
+pub use self::parcel::{Close, Delivery, Dispatch};
 pub(crate) use self::postponed::{Obstacle, Postponed};
 pub(crate) use self::tracking::{Copies, Rights, Scope, Tracker, Trackers};
 pub(crate) use self::waiters::{Waiter, Waiters};

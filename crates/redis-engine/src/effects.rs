@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use redis_resp::Reply;
 
-use crate::clients::{Close, Reason, Subscription};
+use crate::clients::{Close, Subscription};
+use crate::closures::Reason;
 use crate::db::{Effect, Key, Kind};
 use crate::environment::{ClientId, Standing};
 use crate::error::Error;
@@ -79,6 +80,7 @@ impl Server {
                 Effect::Woken(key) => ready.extend(Some(key).filter(|key| self.waiters.is_awaited(key))),
                 Effect::Missed(_) | Effect::Cached { .. } | Effect::CachesOutdated => {}
                 Effect::Published { is_shard, channel, message, receivers } => {
+                    self.has_published = true;
                     let mut messages = receivers
                         .unwrap_or_else(|| self.channels.messages(is_shard, &channel, &message, &self.db.time_limit));
                     messages.retain(|(id, _)| self.check_subscriber(*id, &channel));

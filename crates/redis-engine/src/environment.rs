@@ -62,6 +62,18 @@ pub trait User: Debug + Send + Sync {
         0
     }
 
+    /// What another node needs in order to recognise its login. It may reach the log, so it must hold no secret.
+    #[doc(hidden)]
+    fn login(&self) -> Option<Vec<u8>> {
+        None
+    }
+
+    /// The user of the same connection after that login.
+    #[doc(hidden)]
+    fn with_login(&self, _login: &[u8]) -> Option<Arc<dyn User>> {
+        None
+    }
+
     /// Whether its cluster has a user of this name.
     fn knows(&self, _name: &[u8]) -> bool {
         false

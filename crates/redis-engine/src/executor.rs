@@ -3,8 +3,10 @@
 mod discovery;
 mod ending;
 mod holding;
+mod noting;
 mod pacing;
 mod reporting;
+mod resuming;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -14,9 +16,12 @@ use bytes::{Bytes, BytesMut};
 use redis_state::{Draft, Progress};
 
 use self::holding::Batch;
+use self::noting::Noting;
 use self::pacing::Pacing;
+use self::resuming::Resuming;
 use crate::batches::{Batches, Request};
-use crate::clients::{Client, Close, Closures, Delivery, Reason};
+use crate::clients::{Client, Close, Delivery, Dispatch};
+use crate::closures::{Closures, Reason};
 use crate::commands;
 use crate::environment::{ClientId, Clock, Mode, Peer, Settings, User};
 use crate::error::Error;
@@ -49,6 +54,17 @@ pub struct Actions {
     pub logins: Vec<Login>,
 }
 
+/// The [`Actions`] of an executor whose connections have sessions.
+#[derive(Debug)]
+pub struct Work {
+    /// See [`Actions::requests`].
+    pub requests: Vec<Request>,
+    /// For the connections, in this order.
+    pub dispatches: Vec<Dispatch>,
+    /// See [`Actions::logins`].
+    pub logins: Vec<Login>,
+}
+
 /// What an executor has done in its epoch, and what it has now.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Statistics {
@@ -73,6 +89,8 @@ pub struct Executor {
     batches: Batches,
     pacing: Pacing,
     held: Held,
+    noting: Noting,
+    resuming: Resuming,
     logins: Vec<Login>,
     auditor: Auditor,
     /// When keys may expire in the background next, on the monotonic clock.
@@ -91,7 +109,7 @@ impl Executor {
         executor.set_disk_full(false);
         let server = &mut executor.server;
         server.begin_own_work();
-        server.receipts.return_all(&mut server.db);
+        server.receipts.inherit(&mut server.db, server.clock.monotonic());
         server.spread_effects();
         executor
     }
@@ -108,6 +126,8 @@ impl Executor {
             batches,
             pacing: Pacing::default(),
             held: Held::default(),
+            noting: Noting::default(),
+            resuming: Resuming::default(),
             logins: Vec::new(),
             auditor: Auditor::default(),
             next_expiry: Duration::ZERO,
@@ -146,12 +166,21 @@ impl Executor {
 
     /// Handles a new connection.
     pub fn handle_connected(&mut self, id: ClientId, peer: Peer) {
-        self.server.begin_own_work();
-        self.server.counters.connections += 1;
-        self.server.clients.all.insert(id, Box::new(Client::new(peer, self.server.db.now_ms)));
+        let client = self.new_client(id, peer);
+        self.server.clients.insert(id, client);
         if let Stage::Ended(reason) = self.server.stage {
             self.server.disconnect(id, Close::AfterWriting, reason);
         }
+    }
+
+    fn new_client(&mut self, id: ClientId, peer: Peer) -> Client {
+        self.server.begin_own_work();
+        self.server.counters.connections += 1;
+
+        // Sessions keep their numbers, so each executor has a range of its own. One that only reads comes between two epochs.
+        let range = 2 * self.server.db.draft.sealed().epoch.saturating_sub(1) + u64::from(self.is_read_only);
+        let first = if self.resuming.is_enabled { range << u32::BITS } else { 0 };
+        Client::new(first + id.0, peer, self.server.db.now_ms)
     }
 
     /// Handles bytes from a connection.
@@ -235,11 +264,19 @@ impl Executor {
 
     /// Executes what has arrived, and returns the actions.
     pub fn flush(&mut self) -> Actions {
+        let Work { requests, dispatches, logins } = self.work();
+        Actions { requests, deliveries: dispatches.into_iter().map(|dispatch| dispatch.delivery).collect(), logins }
+    }
+
+    /// The same, with the notices for sessions.
+    #[doc(hidden)]
+    pub fn work(&mut self) -> Work {
         let start = self.server.clock.monotonic();
         self.server.activity.now = start;
         self.server.counters.note_round(start);
         self.release();
         let mut deliveries = self.deliver();
+        deliveries.append(&mut self.resuming.farewells);
         // While the log is behind, the driver passes on no reports.
         if !self.is_log_behind() {
             self.auditor.audit_replies(&mut self.server, start);
@@ -266,7 +303,7 @@ impl Executor {
             }
         }
         let requests = self.batches.take_requests(self.server.clock.monotonic());
-        Actions { requests, deliveries, logins: std::mem::take(&mut self.logins) }
+        Work { requests, dispatches: deliveries, logins: std::mem::take(&mut self.logins) }
     }
 
     /// Takes the connections that the executor has ended since the last call.
@@ -276,6 +313,8 @@ impl Executor {
     }
 
     fn run_timers(&mut self, now: Duration) {
+        self.return_orphans(now);
+
         let may_write = self.may_write_in_background();
         let server = &mut self.server;
         while let Some((_, id)) = server.waiters.first_deadline().filter(|(deadline, _)| *deadline <= now) {
@@ -297,7 +336,7 @@ impl Executor {
         }
     }
 
-    fn run_requests(&mut self, credits: &mut Vec<Delivery>) {
+    fn run_requests(&mut self, credits: &mut Vec<Dispatch>) {
         let may_pace = self.resume_writers();
 
         // A round that can run nothing costs nobody a turn.
@@ -312,7 +351,7 @@ impl Executor {
             if !self.server.run_postponed() {
                 let Some(&id) = self.server.runnable.front() else { break };
                 let is_paced = may_pace && self.is_over_budget();
-                credits.extend(self.run_request_of(id, is_paced));
+                credits.extend(self.run_request_of(id, is_paced).map(Dispatch::from));
             }
             self.logins.extend(self.server.login.take());
             if self.server.db.draft.is_large() {
@@ -411,7 +450,11 @@ impl Executor {
         let next_page = server.clients.can_deliver().then(|| server.clock.monotonic());
         let next_audit = self.auditor.next_wakeup(server).filter(|_| !self.is_log_behind());
         let next_work = self.next_work().filter(|_| server.stage.runs_requests());
-        let pause = if let Stage::Settling { until } = server.stage { Some(until) } else { None };
+        let pause = if let Stage::Settling { until } | Stage::Gathering { until, .. } = server.stage {
+            Some(until)
+        } else {
+            None
+        };
         [next_page, next_audit, next_work, pause, self.batches.next_wakeup()].into_iter().flatten().min()
     }
 
@@ -426,8 +469,12 @@ impl Executor {
         let has_requests = !server.runnable.is_empty() || server.lifted_obstacle().is_some();
         let next_round = (has_requests && !self.is_log_behind()).then(|| server.clock.monotonic());
         let of_clients = [server.waiters.first_deadline(), server.receipts.first_deadline()];
-        let timers =
-            of_clients.into_iter().map(|first| first.map(|(deadline, _)| deadline)).chain([expiry, next_round]);
+        let timers = of_clients.into_iter().map(|first| first.map(|(deadline, _)| deadline)).chain([
+            expiry,
+            next_round,
+            self.quiet_at(),
+            self.orphans_due_at(),
+        ]);
         timers.flatten().min()
     }
 

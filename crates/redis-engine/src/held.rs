@@ -51,6 +51,11 @@ impl Held {
         groups.map(|(_, group)| group).inspect(|group| self.size_bytes -= group.size_bytes)
     }
 
+    /// Those of one client are in their order.
+    pub(crate) fn parcels_mut(&mut self) -> impl Iterator<Item = &mut (ClientId, Parcel)> {
+        self.groups.values_mut().flat_map(|group| &mut group.parcels)
+    }
+
     pub(crate) fn into_ledgers(self) -> impl Iterator<Item = Ledger> {
         self.groups.into_values().flat_map(|group| group.ledgers)
     }

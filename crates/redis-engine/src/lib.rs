@@ -18,6 +18,7 @@
 //! | `commands` | one file for each family; a command is one row (`command`) and one function |
 //! | `db`, `types` | keys, expiry and rights; the layouts of lists, sorted sets, streams and HyperLogLogs |
 //! | `clients`, `receipts`, `sources` | connections and what they wait for; pops whose reply may be lost; scripts |
+//! | `sessions`, `closures` | connections that outlive their executor; why the server ends one |
 //! | `response`, `memory` | replies of any size; what waits when the memory of connections is short |
 //! | `activity`, `reports`, `counters` | what clients have done: for metrics, the slow log, the audit log and `INFO` |
 //! | `args`, `error`, `glob`, `limits`, `time_limit`, `environment` | what all of them use |
@@ -31,6 +32,7 @@ mod args;
 mod batches;
 mod bench;
 mod clients;
+mod closures;
 mod command;
 mod commands;
 mod counters;
@@ -54,6 +56,7 @@ mod reports;
 mod requests;
 mod response;
 mod server;
+mod sessions;
 mod sources;
 mod time_limit;
 #[doc(hidden)]
@@ -62,12 +65,16 @@ mod types;
 
 pub use batches::Request;
 pub use bench::Bench;
+#[doc(hidden)]
+pub use clients::Dispatch;
 pub use clients::{Close, Delivery};
 #[doc(hidden)]
-pub use clients::{Closures, Reason};
+pub use closures::{Closures, Reason};
 pub use environment::{Anybody, ClientId, Clock, Cluster, Peer, Right, Settings, Standing, User};
 #[doc(hidden)]
 pub use environment::{Appearance, Host, Mode, Process};
+#[doc(hidden)]
+pub use executor::Work;
 pub use executor::{Actions, Executor, Statistics};
 pub use limits::WINDOW_BYTES;
 #[doc(hidden)]
@@ -75,6 +82,8 @@ pub use reports::{
     AuditRecord, Auditing, Finished, Outcome, Report, Reporting, RequestKind, SlowRequest, Usage, Verdict,
 };
 pub use server::Login;
+#[doc(hidden)]
+pub use sessions::{InputBudget, Notice, Session, SessionId, Ticket};
 
 /// The README's example is compiled as a test.
 #[cfg(doctest)]

@@ -16,7 +16,8 @@ use std::time::Duration;
 
 use redis_state::Excerpt;
 
-use crate::clients::{Client, Close, Delivery, Reason};
+use crate::clients::{Client, Close, Delivery};
+use crate::closures::Reason;
 use crate::environment::ClientId;
 use crate::error::Error;
 use crate::limits::{CONNECTION_BYTES, MAX_STALL, WINDOW_BYTES};

@@ -2,8 +2,9 @@
 //!
 //! A blocking pop stores what it has taken in a receipt, in the same batch. RESP has no acknowledgement, so a later batch deletes
 //! the receipt when the client's host has acknowledged the reply, and the client has then sent more or left, or a moment has
-//! passed. If the epoch or the way to the client ends first, the elements are pushed back. A client may then receive one twice,
-//! but a job that runs twice is better than one that never does.
+//! passed. If the connection ends first, the elements are pushed back. A client may then receive one twice, but a job that runs twice
+//! is better than one that never does. If only the epoch or the link to a follower ends, the receipt is an *orphan* until its session
+//! comes back or is given up.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -14,6 +15,7 @@ use crate::clients::Clients;
 use crate::db::{DATABASES, Db, End, Popped, Region};
 use crate::environment::ClientId;
 use crate::error::Result;
+use crate::sessions::SessionId;
 use crate::types::list::List;
 
 /// How long a receipt outlasts the arrival of its reply, if the client is silent. A worker of Celery records the task that it has
@@ -27,6 +29,9 @@ pub(crate) struct Receipts {
     /// Those whose replies are written, with the end of their grace on the monotonic clock.
     written: BTreeMap<ClientId, (Duration, Vec<Pending>)>,
     deadlines: BTreeSet<(Duration, ClientId)>,
+    /// Each group with the time at which its session was lost.
+    orphans: BTreeMap<SessionId, (Duration, Vec<Pending>)>,
+    losses: BTreeSet<(Duration, SessionId)>,
     issued: u64,
     /// How many elements were pushed back in this epoch.
     pub(crate) returned_elements: u64,
@@ -42,9 +47,21 @@ struct Pending {
 
 impl Receipts {
     /// Stores the receipt for a reply that ends after `sent_bytes`.
-    pub(crate) fn issue(&mut self, db: &mut Db, client: ClientId, sent_bytes: u64, popped: &Popped) {
+    pub(crate) fn issue(
+        &mut self,
+        db: &mut Db,
+        client: ClientId,
+        session: Option<SessionId>,
+        sent_bytes: u64,
+        popped: &Popped,
+    ) {
         self.issued += 1;
-        let key = Region::Receipts.key(db.database, &self.issued.to_be_bytes());
+        let mut key = Region::Receipts.key(db.database, &self.issued.to_be_bytes());
+        if let Some(SessionId { gateway, connection }) = session.filter(|_| db.draft.allows_sessions()) {
+            key.extend(gateway.to_be_bytes());
+            key.extend(connection.to_be_bytes());
+        }
+
         db.draft.put(&key, &encode(popped));
         self.pending.entry(client).or_default().push_back(Pending { sent_bytes, database: db.database, key });
     }
@@ -62,8 +79,9 @@ impl Receipts {
         }
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
-        self.pending.is_empty() && self.written.is_empty()
+    /// The clients that have one, perhaps with repetitions.
+    pub(crate) fn holders(&self) -> impl Iterator<Item = ClientId> {
+        self.pending.keys().chain(self.written.keys()).copied()
     }
 
     pub(crate) fn has_any_of(&self, client: ClientId) -> bool {
@@ -89,20 +107,81 @@ impl Receipts {
         self.deadlines.first().copied()
     }
 
+    fn take_all(&mut self, client: ClientId) -> Vec<Pending> {
+        let mut all = self.take_written(client);
+        all.extend(self.pending.remove(&client).into_iter().flatten());
+        all
+    }
+
     /// Pushes back what a client that is cut off may not have received.
     pub(crate) fn return_of(&mut self, db: &mut Db, client: ClientId) {
-        let unwritten = self.pending.remove(&client).into_iter().flatten();
-        for Pending { database, key, .. } in self.take_written(client).into_iter().chain(unwritten).rev() {
+        for Pending { database, key, .. } in self.take_all(client).into_iter().rev() {
             self.push_back(db, database, &key);
         }
     }
 
-    /// Pushes back what the clients of earlier epochs may not have received.
-    pub(crate) fn return_all(&mut self, db: &mut Db) {
+    /// Takes over the receipts of earlier epochs. Those without a session are pushed back.
+    pub(crate) fn inherit(&mut self, db: &mut Db, now: Duration) {
         for database in 0..DATABASES {
             let stored = db.tree().pairs(db.ranks_of(Region::Receipts.of(database)));
             let keys: Vec<_> = stored.map(|(key, _)| key.to_vec()).collect();
-            keys.iter().rev().for_each(|key| self.push_back(db, database, key));
+
+            for key in keys.into_iter().rev() {
+                if let Some((count, session)) = count_and_session_in(&key) {
+                    self.issued = self.issued.max(count);
+                    self.add_orphan(session, Pending { sent_bytes: 0, database, key }, now);
+                } else {
+                    self.push_back(db, database, &key);
+                }
+            }
+        }
+    }
+
+    /// Keeps the receipts of a client for its session.
+    pub(crate) fn orphan(&mut self, client: ClientId, session: SessionId, now: Duration) {
+        for receipt in self.take_all(client) {
+            self.add_orphan(session, receipt, now);
+        }
+    }
+
+    fn add_orphan(&mut self, session: SessionId, receipt: Pending, now: Duration) {
+        let (lost_at, orphans) = self.orphans.entry(session).or_insert((now, Vec::new()));
+        orphans.push(receipt);
+        self.losses.insert((*lost_at, session));
+    }
+
+    fn take_orphans(&mut self, session: SessionId) -> Vec<Pending> {
+        let Some((lost_at, orphans)) = self.orphans.remove(&session) else { return Vec::new() };
+        self.losses.remove(&(lost_at, session));
+        orphans
+    }
+
+    /// Gives a session its receipts back. Their replies end within `sent_bytes`. Returns whether it has any.
+    pub(crate) fn adopt(&mut self, session: SessionId, client: ClientId, sent_bytes: u64) -> bool {
+        let mut orphans = self.take_orphans(session);
+        orphans.sort_by(|one, other| one.key.cmp(&other.key));
+
+        for orphan in orphans {
+            self.pending.entry(client).or_default().push_back(Pending { sent_bytes, ..orphan });
+        }
+        self.has_any_of(client)
+    }
+
+    /// When the session of the oldest orphan was lost.
+    pub(crate) fn first_loss(&self) -> Option<Duration> {
+        self.losses.first().map(|(lost_at, _)| *lost_at)
+    }
+
+    /// Pushes back the orphans of the sessions that were lost by this time.
+    pub(crate) fn return_orphans(&mut self, db: &mut Db, lost_by: Duration) {
+        let mut orphans = Vec::new();
+        while let Some(&(_, session)) = self.losses.first().filter(|(lost_at, _)| *lost_at <= lost_by) {
+            orphans.extend(self.take_orphans(session));
+        }
+
+        orphans.sort_by(|one, other| other.key.cmp(&one.key));
+        for Pending { database, key, .. } in orphans {
+            self.push_back(db, database, &key);
         }
     }
 
@@ -114,6 +193,12 @@ impl Receipts {
         // A key of another type has replaced the list, and would have replaced these elements with it.
         self.returned_elements += db.in_database(database, |db| restore(db, &popped)).unwrap_or(0) as u64;
     }
+}
+
+fn count_and_session_in(key: &[u8]) -> Option<(u64, SessionId)> {
+    let (&[count, gateway, connection], _) = key.get(1..)?.as_chunks() else { return None };
+    let [count, gateway, connection] = [count, gateway, connection].map(u64::from_be_bytes);
+    Some((count, SessionId { gateway, connection }))
 }
 
 /// Returns how many elements are back in their list. A list that is gone gets its deadline again, and stays gone if that has passed.

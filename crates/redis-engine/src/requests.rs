@@ -3,8 +3,9 @@
 use bytes::Bytes;
 use redis_resp::{Limits, Protocol, Reply};
 
-use crate::clients::{Close, Reason, Transaction, Waiter, request_bytes};
-use crate::command::{BLOCKING, IMMEDIATE, NO_AUTH, SUBSCRIBER};
+use crate::clients::{Close, Transaction, Waiter, request_bytes};
+use crate::closures::Reason;
+use crate::command::{BLOCKING, IMMEDIATE, NO_AUTH, NO_KEYS, SUBSCRIBER};
 use crate::db::{Key, Wait};
 use crate::dependency::Dependency;
 use crate::environment::{ClientId, Mode, Standing};
@@ -41,6 +42,13 @@ impl Server {
         let client = self.client();
         match client.incoming.decode(&limits) {
             Ok(Some(request)) => {
+                let trail = client.trail.as_mut();
+                if trail.as_ref().is_some_and(|trail| client.incoming.request_end <= trail.answered_bytes) {
+                    self.enqueue_again(request);
+                    return true;
+                }
+                let request = trail.and_then(|trail| trail.blocked.as_mut()?.request.take()).unwrap_or(request);
+
                 client.requests += 1;
                 client.has_blocked = false;
                 self.handle_request(id, request);
@@ -79,6 +87,10 @@ impl Server {
         let client = self.client();
         (client.active_at_ms, client.last_command) = (now_ms, found.as_ref().map_or("NULL", |command| command.name));
         client.has_new_usage = true;
+        if let (Some(trail), Ok(command)) = (&mut client.trail, &found) {
+            trail.may_change_profile |= command.keys == NO_KEYS || command.is(IMMEDIATE);
+        }
+
         let is_queuing = client.transaction.is_some();
         let kind = found.as_ref().map_or(RequestKind::Other, |command| command.kind());
         let admit = |command| {
@@ -100,6 +112,7 @@ impl Server {
                 self.reply_without_running(kind, reply.into(), Dependency::Everything);
             }
         }
+        self.store_new_scripts();
         self.invalidate_after_reply(id);
         self.spread_effects();
     }
@@ -158,6 +171,15 @@ impl Server {
         Ok(Reply::status("QUEUED"))
     }
 
+    /// Queues a request that an earlier executor has admitted and answered. `EXEC` checks the rights again.
+    fn enqueue_again(&mut self, request: Vec<Bytes>) {
+        let was_queued = !self.table.find(&request).is_ok_and(|command| command.is(IMMEDIATE));
+        if was_queued {
+            // It was within the limit then.
+            let _ = self.enqueue(request);
+        }
+    }
+
     fn run(&mut self, command: &'static Command, request: Vec<Bytes>) {
         let Some(reply) = self.attempt(command, &request) else { return };
         let database = self.db.database;
@@ -188,19 +210,22 @@ impl Server {
         if self.reply(self.sender, reply, self.activity.running.dependency)
             && let Some(popped) = popped
         {
-            let sent_bytes = self.client().outgoing.sent_bytes;
-            self.receipts.issue(&mut self.db, self.sender, sent_bytes, &popped);
+            let client = self.client();
+            let sent_bytes = client.outgoing.sent_bytes;
+            let session = client.trail.as_ref().map(|trail| trail.id);
+            self.receipts.issue(&mut self.db, self.sender, session, sent_bytes, &popped);
             self.clients.parcel(self.sender).wants_report = true;
         }
     }
 
     fn block(&mut self, request: Vec<Bytes>, wait: Wait) {
+        let timeout = self.save_wait(&wait);
         let waiter = Waiter {
             request: wait.request.unwrap_or(request),
             keys: wait.keys.into_iter().map(|name| Key { database: self.db.database, name }).collect(),
             kind: wait.kind,
             wakes_on_removal: wait.wakes_on_removal,
-            deadline: wait.timeout.map(|timeout| self.clock.monotonic() + timeout),
+            deadline: timeout.map(|timeout| self.clock.monotonic() + timeout),
         };
         self.client().has_blocked = true;
         self.waiters.add(self.sender, waiter);

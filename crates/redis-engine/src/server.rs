@@ -6,6 +6,8 @@ mod auditing;
 mod dependencies;
 mod invalidation;
 mod monitoring;
+mod profiles;
+mod repetition;
 mod shortage;
 mod signing;
 
@@ -20,9 +22,11 @@ use redis_state::Draft;
 
 use self::invalidation::Caches;
 use self::monitoring::{Moment, Monitors};
+pub(crate) use self::profiles::Profile;
 use crate::activity::Activity;
 use crate::args::Args;
-use crate::clients::{Channels, Client, Clients, Close, Closures, Postponed, Reason, Waiters, Watches};
+use crate::clients::{Channels, Client, Clients, Close, Postponed, Waiters, Watches};
+use crate::closures::{Closures, Reason};
 use crate::command::{self, ADMIN, GROW, QUIET, READ, Run, SOURCES, Table, WRITE};
 use crate::counters::Counters;
 use crate::db::{Db, Effect};
@@ -72,6 +76,8 @@ pub(crate) struct Server {
     /// Whether that made the store full. It must not depend on the changes of a request that it postpones.
     pub(crate) is_too_much_retained: bool,
     pub(crate) channels: Channels,
+    /// Whether anything was published in this round, even without a receiver.
+    pub(crate) has_published: bool,
     /// How many messages of the present request have their receiver already.
     pub(crate) addressed_messages: usize,
     pub(crate) monitors: Monitors,
@@ -95,6 +101,11 @@ pub(crate) struct Server {
 /// How near the epoch is to its end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Stage {
+    /// Nothing runs until the subscribers of the previous epoch are back, so that they miss no message.
+    Gathering {
+        missing: u64,
+        until: Duration,
+    },
     Serving,
     /// No job is handed out, so that the receipts run out. The time is on the monotonic clock.
     Settling {
@@ -104,7 +115,7 @@ pub(crate) enum Stage {
     Paused,
     /// Nothing will run again, and what has run may still be committed.
     Draining,
-    /// Only what is committed is still delivered, and all connections are closed for this reason.
+    /// Only what is committed is still delivered, and the connections that cannot move are closed for this reason.
     Ended(Reason),
 }
 
@@ -173,6 +184,7 @@ impl Server {
             retained_bytes: 0,
             is_too_much_retained: false,
             channels: Channels::default(),
+            has_published: false,
             addressed_messages: 0,
             monitors: Monitors::default(),
             watches: Watches::default(),

@@ -19,7 +19,8 @@ pub(crate) const EPOCH_ENDED: Reason =
     Reason { label: "epoch_ended", text: "the log has committed nothing for 10 s, or another executor has begun" };
 pub(crate) const DISK_HAS_SPACE: Reason =
     Reason { label: "epoch_ended", text: "the disk has space again, so an executor that can write takes over" };
-pub(crate) const RELAY_LOST: Reason = Reason { label: "relay_lost", text: "the link to the leader has ended" };
+pub(crate) const NO_NEXT_LEADER: Reason =
+    Reason { label: "no_leader", text: "no new leader was found in time; check that a majority of the nodes runs" };
 pub(crate) const OUT_OF_FILES: Reason = refused("the process can open no more files; raise `ulimit -n`");
 
 const REFUSED: &str = "refused";

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use redis_engine::{Actions, ClientId, Executor, Mode, Peer, Reason, Request, Settings, Statistics, User};
+use redis_engine::{ClientId, Executor, Mode, Peer, Reason, Request, Settings, Statistics, User, Work};
 use redis_state::{Entry, Progress, State};
 use tokio::sync::watch;
 use tokio::task::{JoinSet, yield_now};
@@ -16,8 +16,8 @@ use tracing::info;
 use crate::clock::SystemClock;
 use crate::closed::{Closed, DISK_HAS_SPACE, EPOCH_ENDED};
 use crate::host::NodeHost;
-use crate::node::{Caller, Node, Route, View};
-use crate::upstream::{Event, Events, MAX_EVENTS, Mailbox};
+use crate::node::{self, Caller, Node, Route, View};
+use crate::upstream::{Event, Events, MAX_EVENTS, Mailbox, Opening, Settled};
 
 /// How long an executor whose node has lost the leadership waits for the commit of what it has run.
 const DRAIN_LIMIT: Duration = Duration::from_millis(500);
@@ -44,6 +44,8 @@ pub(crate) struct Epoch<N> {
     executor: Executor,
     clock: SystemClock,
     connections: BTreeMap<ClientId, (Caller, Rc<Mailbox>)>,
+    /// `None` for a sentinel, which has no successor.
+    pub(crate) settled: Option<Settled>,
     answers: JoinSet<Answer>,
     closed: Arc<Closed>,
     /// Whether the disk was too full to begin an epoch, so that the executor only reads.
@@ -87,12 +89,20 @@ impl<N: Node> Epoch<N> {
         executor.set_appearance(node.appearance());
         executor.set_election_timeout(*node.election_timeout().start());
         executor.set_host(Box::new(NodeHost { node: Rc::clone(node), closed: Arc::clone(closed) }));
+
+        let has_sessions = node.mode() != Mode::Sentinel;
+        if has_sessions {
+            executor.enable_sessions(node::patience(&**node));
+        }
+        let settled = has_sessions.then(|| Settled::new(executor.settled().into()));
+
         let statistics = (Arc::clone(statistics), *statistics.lock().unwrap_or_else(PoisonError::into_inner));
         Some(Self {
             node: Rc::clone(node),
             executor,
             clock,
             connections: BTreeMap::new(),
+            settled,
             answers: JoinSet::new(),
             closed: Arc::clone(closed),
             is_read_only,
@@ -112,7 +122,8 @@ impl<N: Node> Epoch<N> {
     }
 
     /// Serves them until the node can stop without a job being repeated.
-    pub(crate) async fn prepare_to_stop(&mut self, events: &mut Events) {
+    pub(crate) async fn prepare_to_stop(&mut self, gateway: u64, events: &mut Events) {
+        self.executor.set_stopping_gateway(gateway);
         self.is_stopping = true;
         let limit = HANDOVER_LIMIT + self.executor.round_trip() * HANDOVER_ROUND_TRIPS;
         let _ = timeout(limit, self.run_until(events, |epoch| epoch.executor.is_ready_to_hand_over())).await;
@@ -143,9 +154,9 @@ impl<N: Node> Epoch<N> {
         let mut timer = std::pin::pin!(sleep_until(Instant::now()));
         loop {
             self.executor.set_reporting(self.node.reporting());
-            let actions = self.executor.flush();
+            let work = self.executor.work();
             self.report_requests();
-            self.carry_out(actions);
+            self.carry_out(work);
             self.report_statistics(self.executor.statistics());
             if self.executor.is_ready_to_hand_over() {
                 self.hold = None;
@@ -204,7 +215,7 @@ impl<N: Node> Epoch<N> {
         }
     }
 
-    fn carry_out(&mut self, Actions { requests, deliveries, logins }: Actions) {
+    fn carry_out(&mut self, Work { requests, dispatches, logins }: Work) {
         // Tasks start in the order of their creation. So the entries stay in order, and travel while the replies are written.
         for request in requests {
             let node = Rc::clone(&self.node);
@@ -216,11 +227,16 @@ impl<N: Node> Epoch<N> {
                 Answer::Node(request, progress)
             });
         }
-        for delivery in deliveries {
-            if let Some((_, mailbox)) = self.connections.get(&delivery.client) {
-                mailbox.add(delivery);
+
+        for dispatch in dispatches {
+            if let Some((_, mailbox)) = self.connections.get(&dispatch.delivery.client) {
+                mailbox.add(dispatch);
             }
         }
+        if let Some(settled) = &self.settled {
+            settled.set(self.executor.settled());
+        }
+
         for (reason, closures) in self.executor.take_closures() {
             self.closed.add(reason, closures);
         }
@@ -242,8 +258,13 @@ impl<N: Node> Epoch<N> {
 
     fn handle_event(&mut self, id: ClientId, event: Event) {
         match event {
-            Event::Opened(caller, entrance, mailbox) => {
-                self.executor.handle_connected(id, Peer { address: caller.address, user: self.node.user(&caller) });
+            Event::Opened(opening) => {
+                let Opening { caller, entrance, ticket, mailbox } = *opening;
+                let peer = Peer { address: caller.address, user: self.node.user(&caller) };
+                match ticket {
+                    Some(ticket) => self.executor.handle_attached(id, peer, &ticket),
+                    None => self.executor.handle_connected(id, peer),
+                }
                 self.executor.set_entrance(id, entrance);
                 self.connections.insert(id, (caller, mailbox));
             }
@@ -253,6 +274,10 @@ impl<N: Node> Epoch<N> {
             Event::Written { bytes, has_arrived: false } => self.executor.handle_written_in_doubt(id, bytes),
             Event::ReplyWindow(bytes) => self.executor.set_reply_window(id, bytes),
             Event::Leaving(all) => all.into_iter().for_each(|id| self.executor.handle_leaving(id)),
+            Event::Lost => {
+                self.connections.remove(&id);
+                self.executor.handle_lost(id);
+            }
             Event::Closed => {
                 self.connections.remove(&id);
                 self.executor.handle_disconnected(id);

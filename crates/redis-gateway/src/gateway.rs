@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use raft_net::Stream;
-use redis_engine::{Mode, Reason, Settings, Statistics, Usage};
+use redis_engine::{InputBudget, Mode, Reason, Settings, Statistics, Usage};
 use tokio::sync::mpsc;
 use tokio::task::LocalSet;
 use tokio::time::{sleep, timeout};
@@ -17,7 +17,7 @@ use tokio_util::task::TaskTracker;
 use tracing::{debug, warn};
 
 use crate::closed::{Closed, LEADER_CHANGED, OUT_OF_FILES, refused};
-use crate::connection;
+use crate::connection::{self, Connections};
 use crate::epoch::Epoch;
 use crate::node::{self, Caller, ClientGuard, Node, Route};
 use crate::relay::follower::{Leader, Link};
@@ -90,11 +90,23 @@ impl Gateway {
             _stops_on_drop: stopping.clone().drop_guard(),
         };
         let name = if node.mode() == Mode::Sentinel { "raftd-sentinel" } else { "raftd-redis" };
+        let id = getrandom::u64().map_err(|error| io::Error::other(error.to_string()))?;
+
         let run = move || {
+            let switch = Rc::<Switch>::default();
+            let shared = Rc::new(Connections {
+                gateway: id,
+                switch: Rc::clone(&switch),
+                budget: InputBudget::within(settings.buffer_bytes),
+                closed: Arc::clone(&closed),
+                stopping: stopping.clone(),
+                patience: node::patience(&node),
+            });
             let thread = Thread {
                 node: Rc::new(node),
                 settings,
-                switch: Rc::default(),
+                switch,
+                shared,
                 timed_out_attempts: Cell::new(0),
                 statistics,
                 closed,
@@ -178,6 +190,7 @@ struct Thread<N> {
     node: Rc<N>,
     settings: Settings,
     switch: Rc<Switch>,
+    shared: Rc<Connections>,
     /// How many attempts to reach the present leader were too short.
     timed_out_attempts: Cell<u32>,
     statistics: Arc<Mutex<Statistics>>,
@@ -222,22 +235,22 @@ impl<N: Node> Thread<N> {
             }
             return;
         }
-        let (switch, view) = (Rc::clone(&self.switch), self.node.view());
-        let closed = Arc::clone(&self.closed);
-        let patience = node::patience(&*self.node);
+
+        let shared = Rc::clone(&self.shared);
+        let view = self.node.view();
         self.connections.spawn_local(async move {
+            let Connections { ref switch, ref closed, patience, .. } = *shared;
             match arrival {
-                Arrival::Client(stream, caller, guard) => match switch.upstream(patience).await {
-                    Some(upstream) => {
-                        connection::serve(stream, switch.next_client(), caller, guard.into(), upstream, &closed).await
-                    }
+                Arrival::Client(stream, caller, guard) => match switch.outlet(0, patience).await {
+                    Some(outlet) => shared.serve(stream, caller, guard.into(), outlet).await,
                     None => {
                         let error = if view.borrow().route == Route::BelowLevel { BELOW_LEVEL } else { NO_LEADER };
                         closed.add_one(refused(error), caller.address);
                         Gateway::refuse(stream, error).await;
                     }
                 },
-                Arrival::Relay(stream, _guard) => match leader::serve(stream, &switch, view, patience).await {
+                // In a box, or each client's task would be as large as that of a link.
+                Arrival::Relay(stream, _guard) => match Box::pin(leader::serve(stream, switch, view, patience)).await {
                     Err(error) if matches!(error.kind(), io::ErrorKind::InvalidData | io::ErrorKind::TimedOut) => {
                         warn!("closed a relay of Redis clients: {error}")
                     }
@@ -291,11 +304,11 @@ impl<N: Node> Thread<N> {
             Epoch::begin(&self.node, &self.settings, &self.statistics, &self.closed).await
         };
         let mut epoch = self.during(route, beginning).await??;
-        let mut events = self.switch.open();
+        let mut events = self.switch.open(epoch.settled.clone());
         let interruption = if self.node.mode() == Mode::Sentinel { Reason::STOPPING } else { LEADER_CHANGED };
         let reason = self.during(route, epoch.serve(&mut events)).await.unwrap_or(interruption);
         if self.stopping.is_cancelled() {
-            epoch.prepare_to_stop(&mut events).await;
+            epoch.prepare_to_stop(self.shared.gateway, &mut events).await;
         }
         self.switch.close();
         epoch.drain(&mut events, reason).await;
@@ -309,7 +322,7 @@ impl<N: Node> Thread<N> {
         let Some(link) = opened.transpose()? else { return Ok(()) };
         let gauge = Rc::clone(&link.gauge);
         let ending = CancellationToken::new();
-        let events = self.switch.open();
+        let events = self.switch.open(link.settled.clone());
         let mut serving =
             Box::pin(link.serve(leader, self.settings.buffer_bytes, events, self.stopping.clone(), ending.clone()));
         if let Some(Some(ended)) = self.during(route, ending.run_until_cancelled(&mut serving)).await {

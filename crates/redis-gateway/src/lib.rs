@@ -6,19 +6,21 @@
 //! ```
 //!
 //! A connection only moves bytes between its socket and an *upstream*. On the leader that is the executor. On a follower it is
-//! the link to the leader, which all its connections share. When an upstream ends, so do its connections. This crate is a part of
-//! raftd.
+//! the link to the leader, which all its connections share. When an upstream ends, its connections move to the next. This crate is
+//! a part of raftd.
 //!
 //! | module | content |
 //! |---|---|
 //! | `gateway` | the thread, and which upstream it has; start here |
-//! | `connection`, `window`, `acknowledgements` | one client's socket; how far it is read ahead; which replies have reached its host |
+//! | `connection`, `attachment` | one client's socket; its time at one upstream |
+//! | `window`, `acknowledgements` | how far a socket is read ahead; which replies have reached its host |
 //! | `epoch` | the executor as an upstream |
 //! | `relay` | the link as an upstream, and the leader's end of it |
 //! | `closed` | the log and the counts of connections that the server ends |
 //! | `upstream`, `node`, `host`, `clock` | what these exchange, what they need from the node and report to it, and the time |
 
 mod acknowledgements;
+mod attachment;
 mod clock;
 mod closed;
 mod connection;

@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use bytes::BytesMut;
 use redis_engine::topology::Entrance;
-use redis_engine::{ClientId, Delivery, Usage};
+use redis_engine::{ClientId, Delivery, Dispatch, Ticket, Usage};
+use redis_state::Progress;
 use tokio::sync::{Notify, mpsc, watch};
 
 use crate::node::{Caller, ClientGuard};
@@ -19,7 +20,7 @@ pub(crate) const MAX_EVENTS: usize = 256;
 /// What happens on a connection.
 #[derive(Debug)]
 pub(crate) enum Event {
-    Opened(Caller, Option<Entrance>, Rc<Mailbox>),
+    Opened(Box<Opening>),
     Input(BytesMut),
     /// The client has closed its half.
     InputEnded,
@@ -32,17 +33,48 @@ pub(crate) enum Event {
     ReplyWindow(usize),
     /// The follower that relays these is about to stop. It is one event, since a worker's connections must end together.
     Leaving(Vec<ClientId>),
+    /// The link that relays this connection has ended.
+    Lost,
     Closed,
+}
+
+/// A connection that is new to an upstream.
+#[derive(Debug)]
+pub(crate) struct Opening {
+    pub(crate) caller: Caller,
+    pub(crate) entrance: Option<Entrance>,
+    /// Present if it has a session.
+    pub(crate) ticket: Option<Box<Ticket>>,
+    pub(crate) mailbox: Rc<Mailbox>,
 }
 
 /// The way to an upstream. It is closed when that ends.
 pub(crate) type Upstream = mpsc::Sender<(ClientId, Event)>;
 pub(crate) type Events = mpsc::Receiver<(ClientId, Event)>;
 
+/// The latest [`Executor::settled`](redis_engine::Executor::settled) whose deliveries are in the mailboxes.
+pub(crate) type Settled = Rc<Cell<Option<Progress>>>;
+
+/// An upstream, with what sessions need to know about it.
+#[derive(Clone, Debug)]
+pub(crate) struct Outlet {
+    pub(crate) upstream: Upstream,
+    /// Counts the upstreams of the gateway, from 1.
+    pub(crate) generation: u64,
+    /// `None` if its executor knows no sessions.
+    pub(crate) settled: Option<Settled>,
+}
+
+impl Outlet {
+    pub(crate) fn settled(&self) -> Option<Progress> {
+        self.settled.as_ref()?.get()
+    }
+}
+
 /// The deliveries that wait to be written. The executor bounds them, by what the connections report as written.
 #[derive(Debug, Default)]
 pub(crate) struct Mailbox {
-    deliveries: RefCell<Vec<Delivery>>,
+    deliveries: RefCell<Vec<Dispatch>>,
     arrived: Notify,
     /// Notified for a delivery that closes at once, which must not wait behind a write.
     pub(crate) killed: Notify,
@@ -50,6 +82,9 @@ pub(crate) struct Mailbox {
     pub(crate) window: Window,
     /// Takes the usage, if this is the mailbox of a socket. It must not outlive its connection.
     guard: Option<Weak<dyn ClientGuard>>,
+    /// Its requests and written bytes at earlier executors, and with this one.
+    earlier_totals: (u64, u64),
+    totals: Cell<(u64, u64)>,
     /// The latest usages that wait to be sent, if this is the mailbox of a link.
     usages: RefCell<BTreeMap<ClientId, Usage>>,
     usage_arrived: Notify,
@@ -60,11 +95,23 @@ impl Mailbox {
         Self { guard: Some(Rc::downgrade(guard)), ..Self::default() }
     }
 
-    pub(crate) fn add_usage(&self, id: ClientId, usage: Usage) {
+    /// An empty one for the same connection at its next upstream.
+    pub(crate) fn successor(&self) -> Self {
+        let totals = self.totals.get();
+        Self { guard: self.guard.clone(), earlier_totals: totals, totals: Cell::new(totals), ..Self::default() }
+    }
+
+    pub(crate) fn add_usage(&self, id: ClientId, mut usage: Usage) {
         let Some(guard) = &self.guard else {
             self.usages.borrow_mut().insert(id, usage);
             return self.usage_arrived.notify_one();
         };
+
+        let (requests, written_bytes) = self.earlier_totals;
+        usage.requests += requests;
+        usage.written_bytes += written_bytes;
+        self.totals.set((usage.requests, usage.written_bytes));
+
         if let Some(guard) = guard.upgrade() {
             guard.note_usage(usage);
         }
@@ -76,27 +123,32 @@ impl Mailbox {
         self.usages.take()
     }
 
-    pub(crate) fn add(&self, delivery: Delivery) {
+    pub(crate) fn add(&self, dispatch: impl Into<Dispatch>) {
+        let Dispatch { delivery, notice } = dispatch.into();
         if delivery.close == Some(redis_engine::Close::Now) {
             self.killed.notify_one();
         }
         self.window.credit(delivery.credit_bytes);
         let Delivery { client, credit_bytes, .. } = delivery;
-        let is_only_credit = delivery == Delivery { client, credit_bytes, ..Delivery::default() };
+        let is_only_credit = notice.is_none() && delivery == Delivery { client, credit_bytes, ..Delivery::default() };
         let mut deliveries = self.deliveries.borrow_mut();
         match deliveries.last_mut() {
             // They would pile up for a client that sends and never reads.
-            Some(last) if is_only_credit && last.client == client => {
+            Some(Dispatch { delivery: last, .. }) if is_only_credit && last.client == client => {
                 last.credit_bytes = last.credit_bytes.saturating_add(credit_bytes);
             }
-            _ => deliveries.push(delivery),
+            _ => deliveries.push(Dispatch { delivery, notice }),
         }
         self.arrived.notify_one();
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        self.deliveries.borrow().is_empty()
+    }
+
     /// Waits for deliveries, and takes them. Returns none once the upstream has ended and all are taken.
-    pub(crate) async fn take(&self, upstream: &Upstream) -> Vec<Delivery> {
-        while self.deliveries.borrow().is_empty() && !upstream.is_closed() {
+    pub(crate) async fn take(&self, upstream: &Upstream) -> Vec<Dispatch> {
+        while self.is_empty() && !upstream.is_closed() {
             tokio::select! {
                 biased;
                 () = self.arrived.notified() => {}
@@ -110,12 +162,13 @@ impl Mailbox {
 /// The present upstream of a gateway, and the connections that wait for one.
 #[derive(Debug, Default)]
 pub(crate) struct Switch {
-    present: watch::Sender<Option<Upstream>>,
+    present: watch::Sender<Option<Outlet>>,
     /// Each connection that waits holds a receiver of `present`, and notifies this.
     demand: Notify,
     /// Whether a link to the leader is being opened.
     is_dialling: watch::Sender<bool>,
     last_client: Cell<u64>,
+    last_generation: Cell<u64>,
 }
 
 impl Switch {
@@ -125,9 +178,10 @@ impl Switch {
     }
 
     /// Makes a new upstream the present one, and returns its events.
-    pub(crate) fn open(&self) -> Events {
+    pub(crate) fn open(&self, settled: Option<Settled>) -> Events {
         let (upstream, events) = mpsc::channel(MAX_EVENTS);
-        self.present.send_replace(Some(upstream));
+        self.last_generation.update(|generation| generation + 1);
+        self.present.send_replace(Some(Outlet { upstream, generation: self.last_generation.get(), settled }));
         events
     }
 
@@ -144,11 +198,12 @@ impl Switch {
         result
     }
 
-    /// Waits for an upstream; `None` if there is none after `patience`, and the attempt to reach the leader fails.
-    pub(crate) async fn upstream(&self, patience: Duration) -> Option<Upstream> {
+    /// Waits for an upstream of a generation above `after`; `None` if there is none after `patience`, and the attempt to reach the leader fails.
+    pub(crate) async fn outlet(&self, after: u64, patience: Duration) -> Option<Outlet> {
         let mut present = self.present.subscribe();
         self.demand.notify_waiters();
-        let found = present.wait_for(|upstream| upstream.as_ref().is_some_and(|upstream| !upstream.is_closed()));
+        let is_usable = |outlet: &Outlet| outlet.generation > after && !outlet.upstream.is_closed();
+        let found = present.wait_for(|outlet| outlet.as_ref().is_some_and(is_usable));
         let given_up = async {
             tokio::time::sleep(patience).await;
             let _ = self.is_dialling.subscribe().wait_for(|is_dialling| !is_dialling).await;
@@ -163,7 +218,7 @@ impl Switch {
     /// Returns when `upstream` takes no more new connections.
     pub(crate) async fn replaced(&self, upstream: &Upstream) {
         let is_other =
-            |present: &Option<Upstream>| present.as_ref().is_none_or(|present| !present.same_channel(upstream));
+            |present: &Option<Outlet>| present.as_ref().is_none_or(|present| !present.upstream.same_channel(upstream));
         let _ = self.present.subscribe().wait_for(is_other).await;
     }
 
@@ -186,9 +241,9 @@ mod tests {
             let switch = Switch::default();
             let dialling = async {
                 switch.while_dialling(tokio::time::sleep(3 * patience)).await;
-                is_reached.then(|| switch.open())
+                is_reached.then(|| switch.open(None))
             };
-            let (_events, found) = tokio::join!(dialling, switch.upstream(patience));
+            let (_events, found) = tokio::join!(dialling, switch.outlet(0, patience));
             assert_eq!(found.is_some(), is_reached);
         }
     }
@@ -201,6 +256,6 @@ mod tests {
         for delivery in [credit(1, 1), credit(1, 2), reply(0), credit(1, 4), credit(2, 8)] {
             mailbox.add(delivery);
         }
-        assert_eq!(mailbox.deliveries.take(), [credit(1, 3), reply(4), credit(2, 8)]);
+        assert_eq!(mailbox.deliveries.take(), [credit(1, 3), reply(4), credit(2, 8)].map(Dispatch::from));
     }
 }

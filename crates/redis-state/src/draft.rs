@@ -11,6 +11,7 @@ use crate::entry::{Entry, Part, Progress};
 use crate::layout::LABELS;
 use crate::level::{Level, SECOND_LAYOUTS_KEY};
 use crate::names::{Action, Signature, shortened};
+use crate::notes::{Note, Notes, PROMISE};
 use crate::tree::{Garbage, Tree};
 
 /// The size of the changes in one entry.
@@ -43,6 +44,9 @@ pub struct Draft {
     label: Vec<u8>,
     versions: Weak<Versions>,
     level: Level,
+    /// Those of earlier epochs, and of the sealed batches.
+    notes: Notes,
+    leaves_notes: bool,
 }
 
 /// A moment in the open batch of a [`Draft`].
@@ -55,7 +59,7 @@ pub struct Mark {
 }
 
 impl Draft {
-    pub(crate) fn new(tree: Tree, sealed: Progress, versions: Weak<Versions>, level: Level) -> Self {
+    pub(crate) fn new(tree: Tree, sealed: Progress, versions: Weak<Versions>, level: Level, notes: Notes) -> Self {
         Self {
             base: tree.clone(),
             tree,
@@ -68,6 +72,8 @@ impl Draft {
             label: Vec::new(),
             versions,
             level,
+            notes,
+            leaves_notes: false,
         }
     }
 
@@ -218,16 +224,25 @@ impl Draft {
     /// `mark` must lie between two requests, and nothing before the present moment can be undone afterwards.
     #[doc(hidden)]
     pub fn sign(&mut self, mark: Mark, signature: &Signature<'_>) {
-        let mut label = Vec::new();
-        Change::Delete { key: &signature.key(), count: 0 }.encode(&mut label);
         let start = mark.size_bytes;
-        self.cuts.iter_mut().filter(|cut| **cut > start).for_each(|cut| *cut += label.len());
-        self.changes.splice(start..start, label);
+        let mut labels = Vec::new();
+        if start > 0 && self.leaves_notes {
+            Change::Delete { key: &PROMISE, count: 0 }.encode(&mut labels);
+        }
+        let split = start + labels.len();
+        Change::Delete { key: &signature.key(), count: 0 }.encode(&mut labels);
+
+        self.cuts
+            .iter_mut()
+            .skip(mark.cuts)
+            .for_each(|cut| *cut += if *cut > start { labels.len() } else { split - start });
+        self.changes.splice(start..start, labels);
         if start > 0 {
-            self.cuts.insert(mark.cuts, start);
-            self.splits.push(start);
+            self.cuts.insert(mark.cuts, split);
+            self.splits.push(split);
         }
 
+        self.promise_note();
         self.cuts.push(self.changes.len());
         self.splits.push(self.changes.len());
         self.label.clear();
@@ -244,6 +259,53 @@ impl Draft {
             (self.tree, self.effort) = (self.base.clone(), mark.effort);
             apply_all(&mut &*self.changes, &mut self.tree, &mut Garbage::default());
         }
+    }
+
+    /// Whether the feature level lets connections outlive their epoch.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn allows_sessions(&self) -> bool {
+        self.level.allows_sessions()
+    }
+
+    /// The notes of earlier epochs, and of the sealed batches.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn notes(&self) -> &Notes {
+        &self.notes
+    }
+
+    /// Declares that each batch will get a note.
+    #[doc(hidden)]
+    pub const fn leave_notes(&mut self) {
+        self.leaves_notes = true;
+    }
+
+    /// Announces a note, if batches get one. That makes an entry even if nothing else changes.
+    #[doc(hidden)]
+    pub fn promise_note(&mut self) {
+        if self.leaves_notes {
+            Change::Delete { key: &PROMISE, count: 0 }.encode(&mut self.changes);
+        }
+    }
+
+    /// Like [`Self::seal`], with a note if batches get one.
+    #[doc(hidden)]
+    pub fn seal_with(&mut self, note: &Note) -> Vec<Bytes> {
+        if !self.leaves_notes {
+            return self.seal();
+        }
+
+        // It changes nothing, so it may join a signed batch.
+        if self.splits.pop_if(|split| *split == self.changes.len()).is_some() {
+            self.cuts.pop();
+        }
+        let key = note.key();
+        Change::Delete { key: &key, count: 0 }.encode(&mut self.changes);
+
+        let entries = self.seal();
+        self.notes.end_batch(self.sealed, &key);
+        entries
     }
 
     /// Ends the open batch, and returns its entries: none if it has no changes.

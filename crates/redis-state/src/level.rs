@@ -14,6 +14,9 @@ pub const LARGE_VALUES_LEVEL: u32 = 6;
 #[doc(hidden)]
 pub const FIELD_EXPIRY_LEVEL: u32 = 7;
 
+/// The feature level from which every writer leaves [notes](crate::notes), so that connections may outlive their epoch.
+const SESSIONS_LEVEL: u32 = 7;
+
 /// The key of the pair that marks a map with the second version of the layouts.
 ///
 /// The feature level cannot serve as that mark, because a backup is restored into a new cluster, which has a level of its own.
@@ -28,6 +31,10 @@ pub(crate) struct Level(Arc<AtomicU32>);
 impl Level {
     pub(crate) fn set(&self, level: u32) {
         self.0.store(level, Ordering::Relaxed);
+    }
+
+    pub(crate) fn allows_sessions(&self) -> bool {
+        self.0.load(Ordering::Relaxed) >= SESSIONS_LEVEL
     }
 
     pub(crate) fn allows_large_values(&self) -> bool {

@@ -18,6 +18,7 @@
 //! | `draft` | the writer's copy, which records its changes and cuts them into entries |
 //! | `entry`, `change`, `encoding` | the bytes in the log |
 //! | `level` | what a writer may do at which feature level |
+//! | `notes` | what a writer leaves for its successor, so that connections outlive it |
 //! | `snapshot` | the bytes in a snapshot |
 //! | `layout` | how the executor stores databases in the map; applying an entry does not depend on it |
 //! | `usage`, `names`, `elements` | for tools: the number and the sizes of keys, the keys that an entry changes, and what a collection holds |
@@ -34,6 +35,8 @@ pub mod layout;
 mod level;
 #[doc(hidden)]
 pub mod names;
+#[doc(hidden)]
+pub mod notes;
 mod snapshot;
 mod state;
 #[cfg(test)]

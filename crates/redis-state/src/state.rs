@@ -12,10 +12,11 @@ use std::sync::{Arc, PoisonError, Weak};
 use bytes::Bytes;
 use xxhash_rust::xxh3::xxh3_128;
 
-use crate::change::apply_all;
+use crate::change::{Change, apply_all};
 use crate::draft::{Draft, Versions};
 use crate::entry::{Entry, Part, Progress};
 use crate::level::Level;
+use crate::notes::Notes;
 use crate::tree::{Garbage, Tree};
 
 /// The nodes that each entry frees beside those that it may have replaced, so that a busy replica frees garbage too.
@@ -35,6 +36,7 @@ pub struct State {
     versions: Arc<Versions>,
     /// The hashes of the map before the latest entries, in order. They are no part of the state either.
     earlier_hashes: VecDeque<(Progress, u128)>,
+    notes: Notes,
     level: Level,
     garbage: Garbage,
     last_effort: usize,
@@ -120,8 +122,15 @@ impl State {
     #[must_use]
     pub fn draft(&self, epoch: u64) -> Option<Draft> {
         let is_at_start = self.progress == Progress { epoch, parts: 0 };
-        is_at_start
-            .then(|| Draft::new(self.tree.clone(), self.progress, Arc::downgrade(&self.versions), self.level.clone()))
+        is_at_start.then(|| {
+            Draft::new(
+                self.tree.clone(),
+                self.progress,
+                Arc::downgrade(&self.versions),
+                self.level.clone(),
+                self.notes.clone(),
+            )
+        })
     }
 
     /// Tells the writer on this node which feature level the node has applied. Entries are applied alike at every level.
@@ -134,17 +143,20 @@ impl State {
     #[doc(hidden)]
     #[must_use]
     pub fn read_only_draft(&self) -> Draft {
-        Draft::new(self.tree.clone(), self.progress, Weak::new(), self.level.clone())
+        Draft::new(self.tree.clone(), self.progress, Weak::new(), self.level.clone(), Notes::default())
     }
 
     /// Applies an entry if it is the next one, and returns how far the state has come.
     pub fn apply(&mut self, entry: &Bytes) -> Progress {
         self.last_effort = 1;
+        self.notes.follow_from(self.progress);
+
         match Entry::decode(entry) {
             Some(Entry::Begin) => self.begin_epoch(),
             Some(Entry::Part(part)) if self.is_next(&part) => {
                 self.keep_hash();
                 self.progress.parts = part.number;
+                self.read_note(&part);
                 self.last_effort += self.apply_part(entry, &part);
             }
             Some(Entry::Part(_)) | None => {}
@@ -167,10 +179,24 @@ impl State {
     fn begin_epoch(&mut self) {
         self.keep_hash();
         self.progress = Progress { epoch: self.progress.epoch + 1, parts: 0 };
+        self.notes.begin_epoch(self.progress);
         self.discard_unfinished();
         let versions = std::mem::take(&mut *self.versions.lock().unwrap_or_else(PoisonError::into_inner));
         versions.into_iter().for_each(|(_, tree)| self.garbage.add(tree));
         self.versions = Arc::default();
+    }
+
+    /// A note ends in the last part of its batch, but may have begun in an earlier one.
+    fn read_note(&mut self, part: &Part<'_>) {
+        if !part.is_last {
+            return;
+        }
+
+        let joined = self.unfinished.as_ref().map(|unfinished| [&unfinished.rest, part.changes].concat());
+        let mut changes = joined.as_deref().unwrap_or(part.changes);
+        if let Some(last) = std::iter::from_fn(|| Change::take(&mut changes)).last() {
+            self.notes.end_batch(self.progress, last.key());
+        }
     }
 
     /// Returns the effort.

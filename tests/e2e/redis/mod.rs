@@ -12,12 +12,13 @@ mod planned;
 mod quota;
 mod sentinel;
 mod serving;
+mod sessions;
 mod storage;
 mod tools;
 
 use raftd_tests::Cluster;
 
-/// An election closes the connections of Redis clients. Tests that do not expect one allow for a busy machine.
+/// An election resets watches and counters, and may close subscribers. Tests that do not expect one allow for a busy machine.
 pub(crate) const STEADY: [&str; 2] = ["--election-timeout", "1500ms..3s"];
 
 /// The leader and a follower.

@@ -49,18 +49,21 @@ fn no_job_is_repeated_by_a_transfer_or_a_graceful_stop() {
     });
 }
 
-#[test]
-fn a_long_reply_arrives_after_the_leader_has_changed_and_the_closed_connections_are_counted() {
-    // More than sockets hold.
-    const ELEMENTS: usize = 12;
-    let mut cluster = Cluster::start_with(3, &STEADY);
-    let (leader, follower) = roles(&cluster);
-    let element = "x".repeat(1 << 20);
+/// More than sockets hold.
+const ELEMENTS: usize = 12;
+
+fn long_reply(element: &str) -> String {
+    format!("*{ELEMENTS}\r\n{}", format!("${}\r\n{element}\r\n", element.len()).repeat(ELEMENTS))
+}
+
+/// Returns an idle connection, and one at the former leader and one at a follower that have not read a long reply.
+fn transfer_during_long_replies(cluster: &Cluster, element: &str) -> (Redis, [Redis; 2]) {
+    let (leader, follower) = roles(cluster);
     let mut idle = Redis::ready(&cluster.address(follower));
     assert_ne!(cluster.ctl().run(&["leader", "transfer", "9"]).code, 0);
     for id in [leader, follower] {
         for length in 1..=ELEMENTS {
-            idle.send(&["RPUSH", &id.to_string(), &element]).unwrap();
+            idle.send(&["RPUSH", &id.to_string(), element]).unwrap();
             assert_eq!(idle.receive().unwrap(), length.to_string());
         }
     }
@@ -72,11 +75,34 @@ fn a_long_reply_arrives_after_the_leader_has_changed_and_the_closed_connections_
     until(|| idle.ask("DBSIZE"), |size| size == "0");
 
     cluster.ctl().run(&["leader", "transfer"]).done();
+    (idle, readers)
+}
+
+#[test]
+fn a_long_reply_arrives_after_the_leader_has_changed_and_its_connection_goes_on() {
+    let cluster = Cluster::start_with(3, &STEADY);
+    let element = "x".repeat(1 << 20);
+    let (mut idle, readers) = transfer_during_long_replies(&cluster, &element);
+
+    assert_eq!(idle.ask("INCR n"), "1");
+    for mut reader in readers {
+        reader.send(&["GET", "n"]).unwrap();
+        reader.send(&["QUIT"]).unwrap();
+        assert!(reader.read_to_end().unwrap() == (long_reply(&element) + "$1\r\n1\r\n+OK\r\n").as_bytes());
+    }
+}
+
+#[test]
+fn below_the_feature_level_the_connections_are_closed_after_their_replies_and_counted() {
+    let mut cluster = Cluster::start_with(3, &[STEADY, ["--max-feature-level", "6"]].concat());
+    let (leader, follower) = roles(&cluster);
+    let element = "x".repeat(1 << 20);
+    let (mut idle, readers) = transfer_during_long_replies(&cluster, &element);
+
     assert!(idle.receive().is_err());
     assert_eq!(Redis::ready(&cluster.address(follower)).ask("INCR n"), "1");
-    let expected = format!("*{ELEMENTS}\r\n{}", format!("${}\r\n{element}\r\n", element.len()).repeat(ELEMENTS));
     for reader in readers {
-        assert!(reader.read_to_end().unwrap() == expected.as_bytes());
+        assert!(reader.read_to_end().unwrap() == long_reply(&element).as_bytes());
     }
     cluster.node(leader).wait_for_log("closed Redis connections: this node gives up");
     assert!(

@@ -39,10 +39,11 @@ fn a_cluster_writes_nothing_for_redis_before_its_first_client() {
     cluster.node(1).terminate();
     let log = tool(&["log", "--data-dir", &data]);
     let entries: Vec<_> = log.lines().filter_map(|line| Some(line.split_once("op=redis")?.1)).collect();
-    assert_eq!(
-        entries,
-        ["_begin", r#" epoch=1 part=1 bytes=14 puts=2 deletes=0 changed="redis/0/a" changed="redis/0/b""#]
-    );
+
+    // The size depends on the gateway's random ID.
+    let ["_begin", batch] = entries[..] else { panic!("{entries:?}") };
+    assert!(batch.starts_with(" epoch=1 part=1 bytes="), "{batch}");
+    assert!(batch.ends_with(r#" puts=2 deletes=0 changed="redis/0/a" changed="redis/0/b""#), "{batch}");
 }
 
 #[test]

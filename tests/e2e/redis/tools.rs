@@ -98,9 +98,9 @@ fn falsify(data: &Path) {
     let mut entries = contents.entries;
     for entry in &mut entries {
         if let Payload::Command(command) = &mut entry.payload
-            && let Some(start) = command.strip_suffix(b"right\0")
+            && let Some(start) = command.windows(5).position(|bytes| bytes == b"right")
         {
-            *command = [start, b"wrong\0"].concat().into();
+            *command = [&command[..start], b"wrong", &command[start + 5..]].concat().into();
         }
     }
     let truncate_from = Some(entries[0].position.index);

@@ -32,6 +32,7 @@ mod porcupine;
 mod prometheus;
 mod redis_exporter;
 mod redis_jobs;
+mod redis_sessions;
 mod snapshots;
 mod stalled_disk;
 mod training;

@@ -18,6 +18,11 @@ pub(crate) enum Subscription {
     Shard,
 }
 
+impl Subscription {
+    /// Sessions name a kind by its place here.
+    pub(crate) const ALL: [Self; 3] = [Self::Channel, Self::Pattern, Self::Shard];
+}
+
 #[derive(Debug, Default)]
 pub(crate) struct Channels {
     subscribers: BTreeMap<Subscription, BTreeMap<Bytes, BTreeSet<ClientId>>>,
@@ -44,7 +49,7 @@ impl Channels {
     }
 
     pub(crate) fn remove(&mut self, client: ClientId) {
-        for kind in [Subscription::Channel, Subscription::Pattern, Subscription::Shard] {
+        for kind in Subscription::ALL {
             self.names_of(client, kind).iter().for_each(|name| self.unsubscribe(client, kind, name));
         }
     }

@@ -4,16 +4,22 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use redis_resp::Protocol;
+use serde::{Deserialize, Serialize};
 
 use super::incoming::{Incoming, request_bytes};
 use super::outgoing::Outgoing;
 use crate::environment::{Peer, User};
 use crate::error::Result;
 use crate::limits::CONNECTION_BYTES;
+use crate::sessions::{Edit, Step, Trail};
 use crate::topology::Entrance;
 
 #[derive(Debug)]
 pub(crate) struct Client {
+    /// What `CLIENT ID` reports. Unlike its [`ClientId`](crate::ClientId), it stays the same at the next executor.
+    pub(crate) number: u64,
+    /// Present if it has a session.
+    pub(crate) trail: Option<Trail>,
     pub(crate) peer: Peer,
     /// A follower of release 0.1.2 does not report it.
     pub(crate) entrance: Option<Entrance>,
@@ -54,7 +60,7 @@ pub(crate) struct Client {
 }
 
 /// What `CLIENT REPLY` has chosen.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Replies {
     On,
     Off,
@@ -66,6 +72,8 @@ pub(crate) enum Replies {
 #[derive(Debug, Default)]
 pub(crate) struct Transaction {
     pub(crate) requests: Vec<Vec<Bytes>>,
+    /// Where they begin in the input; `None` if they are dropped.
+    pub(crate) queued_from: Option<u64>,
     /// As its limit counts it.
     pub(crate) size_bytes: usize,
     /// The memory, which includes the framing.
@@ -75,8 +83,10 @@ pub(crate) struct Transaction {
 }
 
 impl Client {
-    pub(crate) fn new(peer: Peer, now_ms: i64) -> Self {
+    pub(crate) fn new(number: u64, peer: Peer, now_ms: i64) -> Self {
         Self {
+            number,
+            trail: None,
             user: Arc::clone(&peer.user),
             peer,
             entrance: None,
@@ -102,6 +112,18 @@ impl Client {
             written_bytes: 0,
             has_new_usage: false,
         }
+    }
+
+    /// Passes a change on to its session, with the next reply.
+    pub(crate) fn note_edit(&mut self, edit: Edit) {
+        if let Some(trail) = &mut self.trail {
+            trail.edits.push(edit);
+        }
+    }
+
+    pub(super) fn take_step(&mut self) -> Option<Step> {
+        let queued_from = self.transaction.as_ref().and_then(|transaction| transaction.queued_from);
+        Some(self.trail.as_mut()?.take_step(queued_from))
     }
 
     /// Whether it must read before its next request runs. So it keeps the listings of one request at most.

@@ -1,6 +1,6 @@
 //! What one client has sent, and the executor has not run yet.
 
-use bytes::{Bytes, BytesMut};
+use bytes::{Buf, Bytes, BytesMut};
 use redis_resp::{Limits, ProtocolError, RequestDecoder};
 
 use crate::limits::WINDOW_BYTES;
@@ -16,16 +16,36 @@ pub(crate) struct Incoming {
     decoder: RequestDecoder,
     /// Received since the last credit.
     pub(crate) uncredited_bytes: usize,
+    /// Where the buffer and the latest request end, in all the input of the connection.
+    buffer_end: u64,
+    pub(crate) request_end: u64,
+    /// So much of the coming input has run at an earlier executor.
+    skipped_bytes: usize,
 }
 
 impl Incoming {
-    pub(crate) fn add(&mut self, bytes: BytesMut) {
+    /// For a connection whose input is sent again from `sent_from` on.
+    pub(crate) fn resumed(sent_from: u64, needed_from: u64) -> Self {
+        let skipped_bytes = needed_from.saturating_sub(sent_from) as usize;
+        Self { buffer_end: needed_from, skipped_bytes, ..Self::default() }
+    }
+
+    pub(crate) fn add(&mut self, mut bytes: BytesMut) {
+        let skipped_bytes = self.skipped_bytes.min(bytes.len());
+        self.skipped_bytes -= skipped_bytes;
+        bytes.advance(skipped_bytes);
+
+        self.buffer_end += bytes.len() as u64;
         self.added_bytes += bytes.len();
         self.buffer.unsplit(bytes);
     }
 
     pub(crate) fn decode(&mut self, limits: &Limits) -> Result<Option<Vec<Bytes>>, ProtocolError> {
         let request = self.decoder.decode(&mut self.buffer, limits);
+        if matches!(request, Ok(Some(_))) {
+            self.request_end = self.buffer_end - self.buffer.len() as u64;
+        }
+
         let decoded_bytes = self.added_bytes - self.buffer.len();
         let is_mostly_decoded = decoded_bytes > self.buffer.len().max(MAX_DECODED_BYTES);
         if self.buffer.is_empty() || is_mostly_decoded {
@@ -36,7 +56,7 @@ impl Incoming {
     }
 
     pub(crate) fn discard(&mut self) {
-        *self = Self { uncredited_bytes: self.uncredited_bytes, ..Self::default() };
+        *self = Self { uncredited_bytes: self.uncredited_bytes, request_end: self.request_end, ..Self::default() };
     }
 
     pub(crate) fn undecoded_bytes(&self) -> usize {

@@ -1,19 +1,20 @@
 //! The connections and their replies. A reply is collected during its round, then held until it is true, and then delivered as
 //! fast as its client reads. Its memory is counted all the way.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
 use redis_resp::{Protocol, Reply};
 use redis_state::Excerpt;
 
 use super::client::{Client, Replies};
-use super::closures::{Closures, Reason};
 use super::outgoing::Pace;
-use super::parcel::{Close, Delivery, Parcel};
+use super::parcel::{Close, Dispatch, Parcel};
+use crate::closures::{Closures, Reason};
 use crate::dependency::{Dependency, Horizon, Watermark};
 use crate::environment::ClientId;
 use crate::response::{Output, Response};
+use crate::sessions::{Farewell, Point};
 
 /// One round encodes about this much of long replies, which takes a millisecond or two.
 const PAGED_BYTES_PER_ROUND: usize = 256 << 10;
@@ -23,6 +24,11 @@ const MIN_SHARED_BYTES: usize = 1 << 10;
 #[derive(Debug, Default)]
 pub(crate) struct Clients {
     pub(crate) all: BTreeMap<ClientId, Box<Client>>,
+    by_number: BTreeMap<u64, ClientId>,
+    /// Those whose profile may have changed in this round.
+    pub(crate) unprofiled: BTreeSet<ClientId>,
+    /// The last that has written in this round. It saves a search for each command of a pipeline.
+    last_writer: Option<ClientId>,
     /// Those that the driver has not taken.
     pub(crate) closures: BTreeMap<Reason, Closures>,
     /// The parcels of this round, and the memory of their replies.
@@ -47,8 +53,19 @@ impl Clients {
         self.all.iter().filter(|(_, client)| !client.is_closing).map(|(id, client)| (*id, &**client))
     }
 
+    /// The one that other clients know by this number.
+    pub(crate) fn find(&self, number: u64) -> Option<ClientId> {
+        self.by_number.get(&number).copied()
+    }
+
+    pub(crate) fn insert(&mut self, id: ClientId, client: Client) {
+        self.by_number.insert(client.number, id);
+        self.all.insert(id, Box::new(client));
+    }
+
     pub(crate) fn remove(&mut self, id: ClientId) {
         let Some(client) = self.all.remove(&id) else { return };
+        self.by_number.remove(&client.number);
         self.undelivered_bytes -= client.outgoing.parcel.output.held_bytes();
         self.unwritten_bytes -= client.outgoing.unwritten_bytes();
     }
@@ -74,6 +91,25 @@ impl Clients {
         self.parcel(id).dependency = Dependency::Everything;
     }
 
+    /// Notes that a request has changed data.
+    pub(crate) fn note_write(&mut self, id: ClientId) {
+        if self.last_writer.replace(id) != Some(id) {
+            let parcel = self.parcel(id);
+            parcel.has_written = true;
+            parcel.dependency = Dependency::Everything;
+        }
+    }
+
+    /// Makes sure that this round has a step for the client's session.
+    pub(crate) fn require_step(&mut self, id: ClientId, dependency: Dependency) {
+        self.write(id, dependency, |_, _| {});
+    }
+
+    /// Sends replies that an earlier executor has encoded.
+    pub(crate) fn replay(&mut self, id: ClientId, replies: &[u8]) {
+        self.write(id, Dependency::Everything, |output, _| output.push_encoded(replies));
+    }
+
     /// Sends the reply to a request, unless the client has turned replies off. Returns whether it did.
     pub(crate) fn reply(&mut self, id: ClientId, response: Response, dependency: Dependency) -> bool {
         let Some(client) = self.all.get_mut(&id) else { return false };
@@ -81,6 +117,15 @@ impl Clients {
         if let Replies::Skip(left) = client.replies {
             client.replies = if left > 1 { Replies::Skip(left - 1) } else { Replies::On };
         }
+
+        if let Some(trail) = &mut client.trail {
+            trail.answered_bytes = client.incoming.request_end;
+            trail.blocked = None;
+            if trail.may_change_profile {
+                self.unprofiled.insert(id);
+            }
+        }
+
         // Later replies wait also for one that is not sent, since they tell the client that its request is done.
         self.write(id, dependency, |output, protocol| {
             if is_wanted {
@@ -139,12 +184,15 @@ impl Clients {
     /// Takes the parcels of the round, each with the mark that it must wait for.
     pub(crate) fn seal(&mut self, horizon: Horizon) -> impl Iterator<Item = (Watermark, ClientId, Parcel)> {
         self.open_bytes = 0;
-        std::mem::take(&mut self.open).into_iter().map(move |(id, parcel)| {
-            let outgoing = self.all.get_mut(&id).map(|client| &mut client.outgoing);
-            let earlier = outgoing.as_ref().map(|outgoing| outgoing.mark).unwrap_or_default();
+        self.last_writer = None;
+
+        std::mem::take(&mut self.open).into_iter().map(move |(id, mut parcel)| {
+            let client = self.all.get_mut(&id);
+            let earlier = client.as_ref().map(|client| client.outgoing.mark).unwrap_or_default();
             let mark = horizon.mark_for(parcel.dependency, earlier);
-            if let Some(outgoing) = outgoing {
-                outgoing.mark = mark;
+            if let Some(client) = client {
+                client.outgoing.mark = mark;
+                parcel.step = client.take_step();
             }
             (mark, id, parcel)
         })
@@ -155,6 +203,20 @@ impl Clients {
         self.open_bytes = 0;
         let parcels = std::mem::take(&mut self.open);
         self.release(parcels);
+    }
+
+    /// Lets a session go once it has got what is committed, which are the batches up to `settled`.
+    pub(crate) fn dismiss(&mut self, id: ClientId, settled: Point) {
+        let Some(client) = self.all.get_mut(&id) else { return };
+        client.is_closing = true;
+        client.transaction = None;
+        client.incoming.discard();
+
+        let is_clean = !self.open.contains_key(&id) && client.trail.as_ref().is_none_or(|trail| trail.held_steps == 0);
+        client.outgoing.farewell = Some(Farewell { settled, is_clean });
+        if !std::mem::replace(&mut client.outgoing.is_queued, true) {
+            self.queue.push_front(id);
+        }
     }
 
     /// Drops the parcels of the round, when those that were held are dropped.
@@ -171,11 +233,13 @@ impl Clients {
         let mut short = Vec::new();
         for (id, parcel) in parcels {
             self.uncommitted_bytes -= parcel.output.held_bytes();
-            let Some(Client { outgoing, .. }) = self.all.get_mut(&id).map(Box::as_mut) else { continue };
+            let Some(Client { outgoing, trail, .. }) = self.all.get_mut(&id).map(Box::as_mut) else { continue };
+            if let Some(trail) = trail.as_mut().filter(|_| parcel.step.is_some()) {
+                trail.held_steps -= 1;
+            }
+
             self.undelivered_bytes += parcel.output.held_bytes();
-            outgoing.parcel.output.append(parcel.output);
-            outgoing.parcel.wants_report |= parcel.wants_report;
-            outgoing.parcel.close(parcel.close);
+            outgoing.parcel.append(parcel);
             if std::mem::replace(&mut outgoing.is_queued, true) {
                 continue;
             }
@@ -201,7 +265,7 @@ impl Clients {
 
     /// Returns the deliveries of one round, and makes the clients runnable that may have waited for them. Pages are small while
     /// more than `max_unwritten_bytes` are under way.
-    pub(crate) fn deliver(&mut self, max_unwritten_bytes: usize, runnable: &mut VecDeque<ClientId>) -> Vec<Delivery> {
+    pub(crate) fn deliver(&mut self, max_unwritten_bytes: usize, runnable: &mut VecDeque<ClientId>) -> Vec<Dispatch> {
         let mut deliveries = Vec::with_capacity(self.queue.len());
         let mut paged_bytes = 0;
         while paged_bytes < PAGED_BYTES_PER_ROUND
@@ -221,12 +285,14 @@ impl Clients {
                 self.undelivered_bytes -= outgoing.parcel.output.held_bytes();
                 self.unwritten_bytes -= outgoing.unwritten_bytes();
                 let is_short = outgoing.is_short();
-                let delivery = outgoing.deliver(id, pace);
+                let dispatch = outgoing.deliver(id, pace);
                 self.undelivered_bytes += outgoing.parcel.output.held_bytes();
                 self.unwritten_bytes += outgoing.unwritten_bytes();
-                paged_bytes += if is_short { 0 } else { delivery.bytes.len() };
-                deliveries.push(delivery);
+                paged_bytes += if is_short { 0 } else { dispatch.delivery.bytes.len() };
+                deliveries.push(dispatch);
             }
+            deliveries.extend(outgoing.take_notice().map(|notice| Dispatch::of_notice(id, notice)));
+
             outgoing.is_queued = outgoing.can_deliver(pace);
             if outgoing.is_queued {
                 self.queue.push_back(id);

@@ -3,9 +3,10 @@
 
 use std::time::Duration;
 
-use super::parcel::{Close, Delivery, Parcel};
+use super::parcel::{Close, Delivery, Dispatch, Parcel};
 use crate::dependency::Watermark;
 use crate::environment::ClientId;
+use crate::sessions::{Farewell, Notice};
 
 /// A connection reports what it has written after so many bytes, or when a receipt waits for that. Fewer are taken to be written,
 /// since they fit into any socket, and a report for each small reply would double the events.
@@ -37,6 +38,10 @@ pub(crate) struct Outgoing {
     pub(super) mark: Watermark,
     /// What is committed and not delivered.
     pub(super) parcel: Parcel,
+    /// Whether the session knows that committed replies are still to come.
+    is_known_incomplete: bool,
+    /// Follows them, if the epoch has ended.
+    pub(super) farewell: Option<Farewell>,
     /// What the link to a distant follower holds; 0 for any other client.
     pub(crate) window_bytes: usize,
     /// Whether the client is in the queue of those that get a page.
@@ -85,13 +90,13 @@ impl Outgoing {
 
     pub(super) fn can_deliver(&self, pace: Pace) -> bool {
         if self.parcel.output.is_empty() {
-            return self.parcel.close.is_some();
+            return self.parcel.close.is_some() || self.parcel.step.is_some();
         }
         let has_room = self.unwritten_bytes() < pace.window_bytes;
         has_room || self.parcel.close == Some(Close::Now)
     }
 
-    pub(super) fn deliver(&mut self, client: ClientId, pace: Pace) -> Delivery {
+    pub(super) fn deliver(&mut self, client: ClientId, pace: Pace) -> Dispatch {
         let bytes = self.take_page(pace.page_bytes);
         let is_report_due = self.delivered_bytes - self.asked_at_bytes >= REPORT_EVERY_BYTES;
         let wants_report = is_report_due || self.parcel.wants_report;
@@ -99,8 +104,24 @@ impl Outgoing {
             self.asked_at_bytes = self.delivered_bytes;
         }
         let is_last = self.parcel.output.is_empty() || self.parcel.close == Some(Close::Now);
-        let close = if is_last { std::mem::take(&mut self.parcel).close } else { None };
-        Delivery { client, bytes, wants_report, close, credit_bytes: 0 }
+        let (close, notice) = if is_last {
+            let Parcel { close, step, .. } = std::mem::take(&mut self.parcel);
+            self.is_known_incomplete = false;
+            (close, step.map(|step| Notice::Checkpoint(step.checkpoint)))
+        } else {
+            (None, self.take_notice())
+        };
+        Dispatch { delivery: Delivery { client, bytes, wants_report, close, credit_bytes: 0 }, notice }
+    }
+
+    /// What the session must learn although no checkpoint is delivered.
+    pub(super) fn take_notice(&mut self) -> Option<Notice> {
+        if self.parcel.step.is_none() {
+            return self.farewell.take().map(Notice::Farewell);
+        }
+
+        let is_news = !std::mem::replace(&mut self.is_known_incomplete, true);
+        is_news.then_some(Notice::Incomplete)
     }
 
     fn take_page(&mut self, page_bytes: usize) -> Vec<u8> {

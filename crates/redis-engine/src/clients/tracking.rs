@@ -5,6 +5,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use serde::{Deserialize, Serialize};
 
 use crate::environment::{ClientId, User};
 
@@ -12,7 +13,7 @@ use crate::environment::{ClientId, User};
 const ENTRY_BYTES: usize = 112;
 
 /// The keys for which a client receives invalidations.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Scope {
     /// Those that it has read.
     Reads,
@@ -29,8 +30,8 @@ pub(crate) enum Scope {
 pub(crate) struct Tracker {
     pub(crate) scope: Scope,
     pub(crate) prefixes: BTreeSet<Bytes>,
-    /// The connection that receives its invalidations, if not its own.
-    pub(crate) redirect: Option<ClientId>,
+    /// The number of the connection that receives its invalidations, if not its own.
+    pub(crate) redirect: Option<u64>,
     pub(crate) is_redirect_broken: bool,
     /// `NOLOOP`.
     pub(crate) ignores_own_writes: bool,

@@ -28,6 +28,15 @@ impl Watches {
         }
     }
 
+    pub(crate) fn has_any_of(&self, client: ClientId) -> bool {
+        self.keys.contains_key(&client) || self.outdated.contains(&client)
+    }
+
+    /// Fails the next transaction of a client whose keys nobody has watched for a while.
+    pub(crate) fn outdate(&mut self, client: ClientId) {
+        self.outdated.insert(client);
+    }
+
     pub(crate) fn note_changed(&mut self, key: &Key) {
         self.outdated.extend(self.watchers.get(key).into_iter().flatten());
     }

@@ -8,7 +8,8 @@ use redis_resp::{Protocol, Reply};
 use super::introspection::help;
 use super::tracking::redirect_of;
 use crate::args::Args;
-use crate::clients::{Client, Close, Reason, Replies, Scope, Subscription};
+use crate::clients::{Client, Close, Replies, Scope, Subscription};
+use crate::closures::Reason;
 use crate::command::{ADMIN, AUDITED, LOCAL, NO_KEYS, NO_SCRIPT, data, server};
 use crate::db::Db;
 use crate::environment::ClientId;
@@ -16,7 +17,7 @@ use crate::error::{Error, Result, SYNTAX};
 use crate::server::{Command, Server};
 
 pub(super) const COMMANDS: &[Command] = &[
-    server("client|id", 2, NO_SCRIPT | LOCAL, NO_KEYS, |server, _| Ok(server.sender.0.into())),
+    server("client|id", 2, NO_SCRIPT | LOCAL, NO_KEYS, |server, _| Ok(server.client().number.into())),
     server("client|getname", 2, NO_SCRIPT | LOCAL, NO_KEYS, getname),
     server("client|setname", 3, NO_SCRIPT | LOCAL, NO_KEYS, setname),
     server("client|setinfo", 4, NO_SCRIPT | LOCAL, NO_KEYS, setinfo),
@@ -102,7 +103,7 @@ fn line(server: &Server, id: ClientId, client: &Client) -> String {
     let omem = client.outgoing.unread_bytes();
     let total = server.request_bytes(id, client) + omem;
     let (addr, laddr, user) = (client.peer.address, &server.cluster.address, client.user.name());
-    let (id, resp) = (id.0, if client.protocol == Protocol::Resp2 { 2 } else { 3 });
+    let (id, resp) = (client.number, if client.protocol == Protocol::Resp2 { 2 } else { 3 });
     // The fields that mean nothing here are present, because libraries convert them to numbers.
     format!(
         "id={id} addr={addr} laddr={laddr} fd=-1 name={name} age={age} idle={idle} flags={flags} db={database} sub={sub} \
@@ -131,7 +132,7 @@ fn list(server: &mut Server, args: &mut Args<'_>) -> Result {
     if args.len() >= 2 && args.flag("id") {
         let ids = (0..args.len()).map(|_| args.integer().map_err(|_| Error::fixed("ERR Invalid client ID")));
         let ids = ids.collect::<Result<std::collections::BTreeSet<_>>>()?;
-        return Ok(lines(server, |id, _| ids.contains(&(id.0 as i64))));
+        return Ok(lines(server, |_, client| ids.contains(&(client.number as i64))));
     }
     args.end().map(|()| lines(server, |_, _| true))
 }
@@ -147,7 +148,7 @@ fn kill(server: &mut Server, args: &mut Args<'_>) -> Result {
         match &*word {
             "id" => {
                 let wanted = args.clone().at_least(1, Error::fixed("ERR client-id should be greater than 0"))?;
-                victims.retain(|(id, _)| id.0 == wanted as u64);
+                victims.retain(|(_, client)| client.number == wanted as u64);
             }
             "type" => {
                 let wanted = client_type(&mut args.clone())?;
@@ -189,7 +190,9 @@ fn unblock(server: &mut Server, args: &mut Args<'_>) -> Result {
         Some(_) => return Err(Error::fixed("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR")),
     };
     args.end().map_err(|_| args.bad_options())?;
-    Ok(server.unblock(ClientId(crate::args::integer(id)? as u64), reply.into()).into())
+
+    let blocked = server.clients.find(crate::args::integer(id)? as u64);
+    Ok(blocked.is_some_and(|id| server.unblock(id, reply.into())).into())
 }
 
 fn reply(server: &mut Server, args: &mut Args<'_>) -> Result {

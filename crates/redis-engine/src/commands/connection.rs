@@ -12,6 +12,7 @@ use crate::command::{IMMEDIATE, LEADER, LOCAL, NO_AUTH, NO_KEYS, SUBSCRIBER, dat
 use crate::environment::{Mode, Standing};
 use crate::error::{Error, Result};
 use crate::server::{Command, Login, Server};
+use crate::sessions::Edit;
 
 pub(super) const COMMANDS: &[Command] = &[
     server("ping", -1, SUBSCRIBER | LOCAL, NO_KEYS, ping),
@@ -106,7 +107,7 @@ fn hello(server: &mut Server, args: &mut Args<'_>) -> Result {
         ("server", "redis".into()),
         ("version", server.version().to_owned().into()),
         ("proto", Reply::Integer(if protocol == Protocol::Resp2 { 2 } else { 3 })),
-        ("id", server.sender.0.into()),
+        ("id", server.client().number.into()),
         ("mode", server.mode.name().into()),
     ];
     if server.mode != Mode::Sentinel {
@@ -130,6 +131,7 @@ fn reset(server: &mut Server, _: &mut Args<'_>) -> Result {
     let client = server.client();
     (client.transaction, client.protocol, client.replies) = (None, Protocol::Resp2, Replies::On);
     (client.user, client.name) = (Arc::clone(&client.peer.user), Bytes::new());
+    client.note_edit(Edit::UnsubscribedAll);
     Ok(Reply::status("RESET"))
 }
 

@@ -1,5 +1,6 @@
 //! Publish and subscribe. A message is delivered at most once, as in Redis.
 
+use bytes::Bytes;
 use redis_resp::Reply;
 
 use super::introspection::help;
@@ -10,6 +11,7 @@ use crate::environment::Right;
 use crate::error::{Error, Result};
 use crate::glob;
 use crate::server::{Command, Server, channel_in_roles};
+use crate::sessions::Edit;
 
 pub(super) const COMMANDS: &[Command] = &[
     server("subscribe", -2, NO_SCRIPT | SUBSCRIBER, NO_KEYS, |server, args| subscribe(server, args, Channel)),
@@ -56,6 +58,7 @@ fn subscribe(server: &mut Server, args: &mut Args<'_>, kind: Subscription) -> Re
     server.address_messages()?;
     let last = names.iter().fold(None, |earlier, name| {
         server.channels.subscribe(server.sender, kind, name);
+        server.client().note_edit(Edit::Subscribed(kind as u8, Bytes::copy_from_slice(name)));
         Some(confirm(server, args, kind, name.into(), earlier))
     });
     Ok(last.into())
@@ -66,6 +69,7 @@ fn unsubscribe(server: &mut Server, args: &mut Args<'_>, kind: Subscription) -> 
     server.address_messages()?;
     let last = names.iter().fold(None, |earlier, name| {
         server.channels.unsubscribe(server.sender, kind, name);
+        server.client().note_edit(Edit::Unsubscribed(kind as u8, Bytes::copy_from_slice(name)));
         Some(confirm(server, args, kind, name.into(), earlier))
     });
     Ok(last.unwrap_or_else(|| confirm(server, args, kind, Reply::Null, None)))

@@ -23,7 +23,7 @@ struct Options {
     /// All that are named. It is an error if they differ.
     scopes: Vec<Scope>,
     prefixes: Vec<Bytes>,
-    redirect: Option<ClientId>,
+    redirect: Option<u64>,
     ignores_own_writes: bool,
 }
 
@@ -59,10 +59,11 @@ fn options(server: &Server, args: &mut Args<'_>) -> Result<Options> {
     Ok(options)
 }
 
-fn receiver(server: &Server, id: i64) -> Result<ClientId> {
-    let id = ClientId(id.cast_unsigned());
-    let exists = server.clients.all.get(&id).is_some_and(|client| !client.is_closing && server.may_see(client));
-    if exists { Ok(id) } else { Err(Error::fixed("ERR The client ID you want redirect to does not exist")) }
+fn receiver(server: &Server, number: i64) -> Result<u64> {
+    let number = number.cast_unsigned();
+    let client = server.clients.find(number).and_then(|id| server.clients.all.get(&id));
+    let exists = client.is_some_and(|client| !client.is_closing && server.may_see(client));
+    if exists { Ok(number) } else { Err(Error::fixed("ERR The client ID you want redirect to does not exist")) }
 }
 
 /// A client that tracks already keeps its prefixes, and its other options are replaced.
@@ -147,7 +148,7 @@ fn caching(server: &mut Server, args: &mut Args<'_>) -> Result {
 
 /// The ID of the receiver; 0 for the client itself, and -1 if it does not track.
 pub(super) fn redirect_of(server: &Server, id: ClientId) -> i64 {
-    server.caches.trackers.get(id).map_or(-1, |tracker| tracker.redirect.unwrap_or_default().0.cast_signed())
+    server.caches.trackers.get(id).map_or(-1, |tracker| tracker.redirect.unwrap_or_default().cast_signed())
 }
 
 fn trackinginfo(server: &mut Server, _: &mut Args<'_>) -> Result {

@@ -21,11 +21,11 @@ pub(super) const COMMANDS: &[Command] = &[
 ];
 
 fn multi(server: &mut Server, _: &mut Args<'_>) -> Result {
-    let transaction = &mut server.client().transaction;
-    if transaction.is_some() {
+    let client = server.client();
+    if client.transaction.is_some() {
         return Err(Error::fixed("ERR MULTI calls can not be nested"));
     }
-    *transaction = Some(Transaction::default());
+    client.transaction = Some(Transaction { queued_from: Some(client.incoming.request_end), ..Transaction::default() });
     Ok(Reply::OK)
 }
 

@@ -304,7 +304,14 @@ impl Db {
     }
 
     pub(crate) fn has_published_since(&self, mark: Mark) -> bool {
-        self.effects.iter().skip(mark.effects).any(|effect| matches!(effect, Effect::Published { .. }))
+        self.channels_since(mark).next().is_some()
+    }
+
+    /// The channels of the messages since `mark`, each with whether it is a shard channel.
+    pub(crate) fn channels_since(&self, mark: Mark) -> impl Iterator<Item = (bool, &Bytes)> {
+        self.effects.iter().skip(mark.effects).filter_map(|effect| {
+            if let Effect::Published { is_shard, channel, .. } = effect { Some((*is_shard, channel)) } else { None }
+        })
     }
 
     /// Publishes the keyspace notification of an event, if its class is enabled.

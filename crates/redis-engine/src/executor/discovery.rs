@@ -5,6 +5,8 @@ use crate::commands;
 use crate::environment::{Appearance, ClientId, Cluster, Mode};
 use crate::topology::{Entrance, Port, Topology, host_and_port};
 
+pub(super) const SWITCH_CHANNEL: &str = "+switch-master";
+
 impl Executor {
     /// Chooses the commands that it serves, before its first client.
     #[doc(hidden)]
@@ -41,7 +43,7 @@ impl Executor {
         let has_news = server.mode == Mode::Sentinel && old != new;
         if has_news && let Some(((old_host, old_port), (new_host, new_port))) = old.zip(new) {
             let message = format!("{} {old_host} {old_port} {new_host} {new_port}", server.settings.master_name);
-            server.db.publish(false, "+switch-master".into(), message.into());
+            server.db.publish(false, SWITCH_CHANNEL.into(), message.into());
             server.spread_effects();
         }
     }

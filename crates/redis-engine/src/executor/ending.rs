@@ -1,8 +1,8 @@
 //! How an epoch ends without repeating a job or cutting a reply short.
 //!
-//! The next epoch pushes back every job that still has a receipt. Deleting the receipts at once would be worse, because a worker
-//! may need another command to keep its job. So before a planned end, the executor hands out no more jobs and serves everything
-//! else, until the receipts are gone in the usual way.
+//! Sessions take their receipts along. The jobs of any other connection are pushed back, and deleting its receipts at once would be
+//! worse, because a worker may need another command to keep its job. So before a planned end, the executor hands out no more jobs
+//! and serves everything else, until those receipts are gone in the usual way.
 
 use std::time::Duration;
 
@@ -11,7 +11,8 @@ use redis_state::State;
 use super::Executor;
 use crate::activity::Fate;
 use crate::batches::Batches;
-use crate::clients::{Close, Reason};
+use crate::clients::Close;
+use crate::closures::Reason;
 use crate::environment::ClientId;
 use crate::server::{Server, Stage};
 
@@ -24,7 +25,7 @@ impl Executor {
     /// Prepares for a planned end of the epoch. See [`Self::is_ready_to_hand_over`].
     #[doc(hidden)]
     pub fn prepare_handover(&mut self) {
-        if self.server.stage == Stage::Serving {
+        if matches!(self.server.stage, Stage::Serving | Stage::Gathering { .. }) {
             let limit = MAX_SETTLING + self.round_trip() * SETTLING_ROUND_TRIPS;
             self.server.stage = Stage::Settling { until: self.server.clock.monotonic() + limit };
         }
@@ -54,10 +55,17 @@ impl Executor {
     }
 
     pub(super) fn advance_handover(&mut self, now: Duration) {
-        let server = &mut self.server;
-        if matches!(server.stage, Stage::Settling { until } if now >= until || server.receipts.is_empty()) {
-            server.stage = Stage::Paused;
+        if matches!(self.server.stage, Stage::Gathering { missing, until } if now >= until || missing == 0) {
+            self.server.stage = Stage::Serving;
         }
+
+        let are_jobs_safe = || self.server.receipts.holders().all(|id| self.outlives_epoch(id));
+        if matches!(self.server.stage, Stage::Settling { until } if now >= until || are_jobs_safe()) {
+            self.server.stage = Stage::Paused;
+            self.hand_subscribers_over(now);
+        }
+
+        let server = &mut self.server;
         if !server.leaving.is_empty() && server.leaving.iter().all(|id| !server.receipts.has_any_of(*id)) {
             for id in std::mem::take(&mut server.leaving) {
                 server.disconnect(id, Close::AfterWriting, Reason::STOPPING);
@@ -70,7 +78,7 @@ impl Executor {
         self.server.stage = Stage::Draining;
     }
 
-    /// Whether the epoch has ended. The driver must then close all connections: the outcome of what they wait for is unknown,
+    /// Whether the epoch has ended. The driver must then close the connections without a session: the outcome of what they wait for is unknown,
     /// and a client would take any error to mean that its command was not applied.
     #[must_use]
     pub fn is_over(&self) -> bool {
@@ -82,10 +90,19 @@ impl Executor {
         self.batches.is_empty() && self.held.is_empty() && self.server.db.draft.open_bytes() == 0
     }
 
-    /// Gives up what is not committed, and closes each connection once it has got what is. The executor takes no more answers,
+    /// Gives up what is not committed, and closes or dismisses each connection once it has got what is. The executor takes no more answers,
     /// and has finished when it has no clients.
     #[doc(hidden)]
     pub fn end(&mut self, reason: Reason) {
+        self.release();
+        let ids = self.server.clients.all.keys().copied();
+        let (moving, closing): (Vec<_>, Vec<_>) = ids.partition(|id| self.outlives_epoch(*id));
+        for id in moving {
+            self.server.clients.dismiss(id, self.committed().into());
+            // It may read only after it has written everything, for which it needs credit.
+            self.server.runnable.push_back(id);
+        }
+
         // A slow reader must not keep the whole map and the scripts in memory.
         let draft = State::default().read_only_draft();
         self.batches = Batches::new(draft.sealed());
@@ -95,12 +112,13 @@ impl Executor {
         activity.now = self.server.clock.monotonic();
         abandoned.for_each(|ledger| activity.close(ledger, Fate::Abandoned));
 
-        let Server { table, settings, clock, clients, .. } = &mut self.server;
+        let Server { table, settings, clock, clients, runnable, .. } = &mut self.server;
         let clients = std::mem::take(clients);
+        let runnable = std::mem::take(runnable);
         let empty = Server::new(table, draft, settings.clone(), clock.clone(), 0);
-        self.server = Server { clients, activity, stage: Stage::Ended(reason), ..empty };
+        self.server = Server { clients, runnable, activity, stage: Stage::Ended(reason), ..empty };
         self.server.clients.discard_open();
-        for id in Vec::from_iter(self.server.clients.all.keys().copied()) {
+        for id in closing {
             self.server.disconnect(id, Close::AfterWriting, reason);
         }
     }

@@ -2,7 +2,7 @@
 
 use super::Executor;
 use crate::activity::Fate;
-use crate::clients::Delivery;
+use crate::clients::Dispatch;
 use crate::dependency::{Dependency, Watermark};
 
 /// What becomes of the open batch, if it has changes.
@@ -15,11 +15,17 @@ pub(super) enum Batch {
 impl Executor {
     /// Holds the replies and the records of what has run.
     pub(super) fn hold(&mut self, batch: Batch) {
+        let now = self.server.clock.monotonic();
+        self.note_messages(now);
+
         let server = &mut self.server;
-        let now = server.clock.monotonic();
+        server.update_profiles();
         let horizon = self.batches.horizon(&server.db.draft, now);
         for (mark, client, parcel) in server.clients.seal(horizon) {
             self.batches.want_proof(mark.proof, now);
+            if let Some(step) = parcel.step.as_ref().filter(|_| parcel.has_written) {
+                self.noting.writes.push((client, step.checkpoint.step));
+            }
             self.held.add_parcel(mark, client, parcel);
         }
 
@@ -37,7 +43,8 @@ impl Executor {
 
         if horizon.has_open_changes && batch == Batch::Seal {
             server.counters.peak_bytes = server.counters.peak_bytes.max(server.db.tree().size_bytes());
-            self.batches.add(server.db.draft.seal(), now);
+            let note = self.take_note();
+            self.batches.add(self.server.db.draft.seal_with(&note), now);
         }
     }
 
@@ -58,11 +65,15 @@ impl Executor {
     }
 
     /// Takes as much of the released replies as their connections have room for.
-    pub(super) fn deliver(&mut self) -> Vec<Delivery> {
+    pub(super) fn deliver(&mut self) -> Vec<Dispatch> {
         let server = &mut self.server;
         let max_unwritten_bytes = server.settings.buffer_bytes / 8;
         let deliveries = server.clients.deliver(max_unwritten_bytes, &mut server.runnable);
-        server.counters.output_bytes += deliveries.iter().map(|delivery| delivery.bytes.len() as u64).sum::<u64>();
+        server.counters.output_bytes += deliveries.iter().map(|next| next.delivery.bytes.len() as u64).sum::<u64>();
+
+        if !server.clients.can_deliver() && !server.stage.has_ended() {
+            self.note_settled();
+        }
         deliveries
     }
 }

@@ -53,6 +53,11 @@ impl Output {
         self.of_pieces.listings
     }
 
+    /// All of it, if that is one piece of bytes.
+    pub(crate) fn as_slice(&self) -> Option<&[u8]> {
+        self.pieces.is_empty().then_some(&self.tail)
+    }
+
     pub(crate) fn excerpts(&self) -> impl Iterator<Item = &Excerpt> {
         let excerpts = self.pieces.iter().filter_map(|(piece, _)| match piece {
             Piece::Listing(listing) => Some(&listing.excerpt),
@@ -81,6 +86,10 @@ impl Output {
         self.end_tail();
         self.add(Piece::Bytes(text.clone()), size_of::<(Piece, usize)>());
         self.tail.extend_from_slice(b"\r\n");
+    }
+
+    pub(crate) fn push_encoded(&mut self, bytes: &[u8]) {
+        self.open_tail().extend_from_slice(bytes);
     }
 
     pub(crate) fn push_listing(&mut self, listing: Listing) {

@@ -11,7 +11,8 @@ use redis_state::layout::full_name;
 
 use super::{Command, Server, may_read};
 use crate::args::Args;
-use crate::clients::{Close, Copies, Reason, Rights, Scope, Tracker, Trackers};
+use crate::clients::{Close, Copies, Rights, Scope, Tracker, Trackers};
+use crate::closures::Reason;
 use crate::command::READ;
 use crate::db::{DATABASES, Effect, Key};
 use crate::environment::ClientId;
@@ -29,6 +30,8 @@ pub(crate) struct Caches {
     /// The changes that are not broadcast yet, by name, and the prefixes that they match.
     changes: BTreeMap<Bytes, Change>,
     matched_prefixes: BTreeSet<Bytes>,
+    /// Trackers that have resumed before the connection to which they redirect, by the number of that.
+    awaited_receivers: BTreeMap<u64, Vec<ClientId>>,
     /// Keys that have expired on a full disk before this time are announced.
     hidden_before_ms: i64,
 }
@@ -130,6 +133,22 @@ impl Server {
         }
     }
 
+    /// Empties the caches that depend on a resumed connection, since nobody knows what they hold.
+    pub(super) fn invalidate_resumed(&mut self, id: ClientId, number: u64) {
+        let mut outdated = self.caches.awaited_receivers.remove(&number).unwrap_or_default();
+
+        let redirect = self.caches.trackers.get(id).and_then(|tracker| tracker.redirect);
+        match redirect.filter(|receiver| self.clients.find(*receiver).is_none()) {
+            Some(receiver) => self.caches.awaited_receivers.entry(receiver).or_default().push(id),
+            None => outdated.push(id),
+        }
+
+        outdated.retain(|tracker| self.caches.trackers.get(*tracker).is_some());
+        for tracker in outdated {
+            self.send_invalidation(tracker, Reply::Null);
+        }
+    }
+
     /// Whether keys can expire without an effect while somebody may have cached them. On a full disk they are only hidden.
     pub(crate) fn may_hide_cached_keys(&self) -> bool {
         self.db.is_disk_full && !self.caches.trackers.is_empty()
@@ -186,7 +205,10 @@ impl Server {
     /// `names` is an array, or null for all.
     fn send_invalidation(&mut self, id: ClientId, names: Reply) {
         let redirect = self.caches.trackers.get(id).and_then(|tracker| tracker.redirect);
-        let receiver = redirect.unwrap_or(id);
+        let Some(receiver) = redirect.map_or(Some(id), |number| self.clients.find(number)) else {
+            return self.report_broken_redirect(id);
+        };
+
         match self.protocol_of(receiver) {
             Some(Protocol::Resp3) => self.push_or_close(receiver, vec!["invalidate".into(), names]),
             Some(Protocol::Resp2) if redirect.is_some() && self.channels.is_subscriber(receiver) => {
@@ -194,15 +216,16 @@ impl Server {
             }
             // It would take anything for the reply to its next request.
             Some(Protocol::Resp2) => {}
-            None => self.report_broken_redirect(id, receiver),
+            None => self.report_broken_redirect(id),
         }
     }
 
-    fn report_broken_redirect(&mut self, id: ClientId, receiver: ClientId) {
+    fn report_broken_redirect(&mut self, id: ClientId) {
         let Some(tracker) = self.caches.trackers.get_mut(id) else { return };
         tracker.is_redirect_broken = true;
+        let receiver = tracker.redirect.unwrap_or_default();
         if self.protocol_of(id) == Some(Protocol::Resp3) {
-            self.push_or_close(id, vec!["tracking-redir-broken".into(), receiver.0.into()]);
+            self.push_or_close(id, vec!["tracking-redir-broken".into(), receiver.into()]);
         }
     }
 

@@ -10,7 +10,8 @@ use redis_resp::Reply;
 
 use super::{Command, Server};
 use crate::activity::words;
-use crate::clients::{Close, Reason};
+use crate::clients::Close;
+use crate::closures::Reason;
 use crate::command::ADMIN;
 use crate::environment::{ClientId, Standing};
 use crate::error::{Error, Result};

@@ -4,7 +4,8 @@ use bytes::Bytes;
 
 use super::{Command, Server, Stage};
 use crate::activity::Running;
-use crate::clients::{Client, Obstacle};
+use crate::clients::{Client, Close, Obstacle};
+use crate::closures::Reason;
 use crate::command::{BLOCKING, SUBSCRIBER};
 use crate::db::Mark;
 use crate::environment::ClientId;
@@ -54,16 +55,25 @@ impl Server {
 
         let must_keep_job = self.leaves_receipt(command) && self.is_handing_over(self.sender);
         let obstacle = if must_keep_job { Some(Obstacle::Handover) } else { self.shortage_for(&response, mark) };
-        let Some(obstacle) = obstacle.filter(|_| self.can_repeat(command)) else {
+        let obstacle = obstacle.filter(|_| self.can_repeat(command));
+        if obstacle.is_none() && !self.may_repeat_message(mark) {
+            if self.db.has_changed_since(mark) {
+                self.clients.note_write(self.sender);
+            }
             self.activity.keep_trail();
             self.sign_large_deletion(command, mark);
             return Some(response);
-        };
+        }
+
         self.db.roll_back(mark);
         [self.counters.commands, self.db.hits, self.db.misses] = counts;
         self.activity.running = Running::default();
         self.monitors.discard_lines();
-        self.postpone(request, obstacle);
+
+        match obstacle {
+            Some(obstacle) => self.postpone(request, obstacle),
+            None => self.disconnect(self.sender, Close::AfterWriting, Reason::UNKNOWN_OUTCOME),
+        }
         None
     }
 

@@ -25,6 +25,8 @@ mod receipts;
 mod reports;
 mod scans;
 mod scripts;
+mod session_rig;
+mod sessions;
 mod slow_requests;
 mod slowlog;
 mod support;

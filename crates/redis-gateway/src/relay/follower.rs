@@ -7,21 +7,22 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use raft_net::{Socket, Stream};
-use redis_engine::{ClientId, Close, Delivery, WINDOW_BYTES};
+use redis_engine::{ClientId, Close, Delivery, Dispatch, WINDOW_BYTES};
 use tokio::io::{ReadHalf, WriteHalf};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use super::frames::{self, Down, ENDING, MAX_PAYLOAD_BYTES, RELAY_MAGIC, Reader, Up, invalid};
+use super::frames::{self, Down, ENDING, MAX_PAYLOAD_BYTES, Preface, RELAY_MAGIC, Reader, Up, invalid};
 use super::gauge::{self, Gauge};
 use super::outbox::Outbox;
 use super::silence;
 use crate::clock::since_1970;
 use crate::node::{self, Node};
-use crate::upstream::{Event, Events, MAX_EVENTS, Mailbox};
+use crate::upstream::{Event, Events, MAX_EVENTS, Mailbox, Opening, Settled};
 use crate::window::Advance;
 
-/// A leader whose epoch has ended closes even a client that does not read within a third of this time.
+/// A leader up to release 0.1.3 sends no probes. At the end of its epoch, it closes even a client that does not read within a third
+/// of this time.
 const MAX_SILENCE_AT_END: Duration = Duration::from_secs(30);
 /// A link's advance is at most one of so many shares of the buffers. That is a quarter of what the executor lets wait for its turn.
 const ADVANCE_SHARES: usize = 32;
@@ -39,6 +40,8 @@ pub(crate) struct Link {
     writer: WriteHalf<Stream>,
     socket: Socket,
     pub(crate) gauge: Rc<Gauge>,
+    /// `None` if the leader's release knows no sessions.
+    pub(crate) settled: Option<Settled>,
 }
 
 /// What the two directions of a link share.
@@ -63,11 +66,12 @@ impl Link {
         frames::send(&mut writer, &mut out).await?;
         let mut reader = Reader::new(reader);
         match reader.next().await? {
-            (Down::Ready, _) => {
+            (Down::Ready, payload) => {
+                let settled = frames::settled_in(&payload).map(|settled| Settled::new(settled.into()));
                 let gauge = Rc::new(Gauge::new(&socket, Some(greeted_at.elapsed())));
-                Ok(Self { reader, writer, socket, gauge })
+                Ok(Self { reader, writer, socket, gauge, settled })
             }
-            (Down::Delivery { .. }, _) => Err(invalid("the leader's first frame is a delivery")),
+            (Down::Delivery { .. } | Down::Notice, _) => Err(invalid("the leader's first frame is a delivery")),
         }
     }
 
@@ -81,13 +85,14 @@ impl Link {
         stopping: CancellationToken,
         ending: CancellationToken,
     ) -> io::Result<()> {
-        let Self { mut reader, mut writer, socket, gauge } = self;
+        let Self { mut reader, mut writer, socket, gauge, settled } = self;
         let max_advance_bytes = buffer_bytes / ADVANCE_SHARES;
         let shared = Shared { mailboxes: RefCell::default(), gauge, advance: Rc::default(), max_advance_bytes };
+        let settled = settled.unwrap_or_default();
         let silence = || wait_for_loss(&leader, &socket, &shared.gauge, &ending);
         tokio::select! {
             biased;
-            failed = receive(&mut reader, silence, &shared, &ending) => failed,
+            failed = receive(&mut reader, silence, &shared, &settled, &ending) => failed,
             ended = send(&mut writer, &mut events, &shared, &stopping) => ended,
         }
     }
@@ -101,6 +106,8 @@ async fn wait_for_loss(
     ending: &CancellationToken,
 ) -> io::Error {
     let limit = silence::limit(node::patience(&*leader.node), gauge);
+    // A leader that has announced its end is not busy, and another one waits for its clients.
+    let limit_at_end = if gauge.has_echo() { limit } else { MAX_SILENCE_AT_END };
     // A proxy acknowledges what it cannot deliver. But a leader that can greet a second link could have sent a heartbeat on this one.
     let is_bypassed = async {
         sleep(limit).await;
@@ -112,7 +119,7 @@ async fn wait_for_loss(
     tokio::select! {
         error = silence::of_host(socket, limit) => error,
         () = is_bypassed, if gauge.has_echo() => silence::error("it answers another connection, and has sent nothing on this one", limit),
-        () = sleep(MAX_SILENCE_AT_END), if ending.is_cancelled() => silence::error("it has sent nothing", MAX_SILENCE_AT_END),
+        () = sleep(limit_at_end), if ending.is_cancelled() => silence::error("it has sent nothing", limit_at_end),
     }
 }
 
@@ -120,13 +127,20 @@ async fn receive<F: Future<Output = io::Error>>(
     reader: &mut Reader<ReadHalf<Stream>>,
     silence: impl Fn() -> F,
     shared: &Shared,
+    settled: &Settled,
     ending: &CancellationToken,
 ) -> io::Result<()> {
     let Shared { mailboxes, gauge, advance, max_advance_bytes } = shared;
+    let mut notice = Preface::default();
+
     loop {
         let (header, bytes) = reader.next_unless(&silence).await?;
         let Down::Delivery { client, wants_report, closes, is_killed, credit_bytes } = header else {
-            if bytes == ENDING {
+            if header == Down::Notice {
+                notice.add(bytes)?;
+            } else if let Some(progress) = frames::settled_in(&bytes) {
+                settled.set(progress);
+            } else if bytes == ENDING {
                 ending.cancel();
             } else if let Some(signal) = frames::signal_in(&bytes) {
                 gauge.handle(signal);
@@ -141,8 +155,10 @@ async fn receive<F: Future<Output = io::Error>>(
         };
         let (client, close) =
             (ClientId(client), closes.then_some(if is_killed { Close::Now } else { Close::AfterWriting }));
+        let delivery = Delivery { client, bytes: bytes.into(), wants_report, close, credit_bytes };
+        let dispatch = Dispatch { delivery, notice: notice.take()? };
         if let Some(mailbox) = mailboxes.borrow().get(&client) {
-            mailbox.add(Delivery { client, bytes: bytes.into(), wants_report, close, credit_bytes });
+            mailbox.add(dispatch);
         }
     }
 }
@@ -185,16 +201,23 @@ async fn send(
                     gauge.note_sent(bytes.len(), &Up::Heartbeat, &mut out);
                     continue;
                 }
-                Event::Opened(caller, entrance, mailbox) => {
+                Event::Opened(opening) => {
+                    let Opening { caller, entrance, ticket, mailbox } = *opening;
                     mailbox.window.share(advance);
                     mailboxes.borrow_mut().insert(id, mailbox);
                     has_unannounced = true;
+
+                    if let Some(ticket) = ticket {
+                        Preface::put(&Up::Ticket, &ticket, &mut out);
+                    }
                     frames::put(&Up::Opened(client, caller), &frames::payload_of(entrance), &mut out);
                     continue;
                 }
                 Event::InputEnded => Up::InputEnded(client),
                 Event::Written { bytes, has_arrived } => Up::Written { client, bytes, has_arrived },
-                Event::Leaving(_) | Event::ReplyWindow(_) => unreachable!("only the leader's end of a link sends it"),
+                Event::Leaving(_) | Event::ReplyWindow(_) | Event::Lost => {
+                    unreachable!("only the leader's end of a link sends it")
+                }
                 Event::Closed => {
                     mailboxes.borrow_mut().remove(&id);
                     Up::Closed(client)

@@ -6,6 +6,7 @@ use std::time::Duration;
 use bytes::{Buf, BytesMut};
 use redis_engine::Usage;
 use redis_engine::topology::{Entrance, Port};
+use redis_state::Progress;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
@@ -29,6 +30,11 @@ const USAGE: &[u8] = b"usage";
 /// Begin the payloads of an [`Up::Heartbeat`] or a further [`Down::Ready`] with a [`Signal`]. Releases up to 0.1.3 ignore them.
 const PROBE: &[u8] = b"probe";
 const ECHO: &[u8] = b"echo";
+
+/// Begins the payload of a [`Down::Ready`] from a leader that knows sessions. Releases up to 0.1.4 ignore it.
+const SETTLED: &[u8] = b"settled";
+/// A ticket has all subscriptions of its connection, so it may be as large as the executor's buffers.
+const MAX_PREFACE_BYTES: usize = 1 << 30;
 
 /// What the two ends exchange to measure their link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,6 +75,8 @@ pub(super) enum Up {
         has_arrived: bool,
     },
     Closed(u64),
+    /// The payload is a [`Preface`] of the next `Opened`. It is sent only to a leader that knows sessions.
+    Ticket,
 }
 
 /// From the leader.
@@ -78,6 +86,35 @@ pub(super) enum Down {
     Ready,
     /// The payload is for the client.
     Delivery { client: u64, wants_report: bool, closes: bool, is_killed: bool, credit_bytes: usize },
+    /// The payload is a [`Preface`] of the next `Delivery`. It is sent only for a connection that had a ticket.
+    Notice,
+}
+
+/// A value of any size that belongs to the next frame. It is the payloads of the frames before that.
+#[derive(Debug, Default)]
+pub(super) struct Preface(BytesMut);
+
+impl Preface {
+    pub(super) fn put(header: &impl Serialize, value: &impl Serialize, out: &mut Vec<u8>) {
+        // Nearly every reply has a short notice, which is not worth an allocation.
+        if let Ok(short) = postcard::to_slice(value, &mut [0; 32]) {
+            return put(header, short, out);
+        }
+
+        let long = postcard::to_extend(value, Vec::new()).expect("a vector takes any value");
+        long.chunks(MAX_PAYLOAD_BYTES).for_each(|piece| put(header, piece, out));
+    }
+
+    pub(super) fn add(&mut self, piece: BytesMut) -> io::Result<()> {
+        self.0.unsplit(piece);
+        if self.0.len() > MAX_PREFACE_BYTES { Err(invalid("the state of a connection is too large")) } else { Ok(()) }
+    }
+
+    pub(super) fn take<T: DeserializeOwned>(&mut self) -> io::Result<Option<T>> {
+        let bytes = std::mem::take(&mut self.0);
+        let value = (!bytes.is_empty()).then(|| postcard::from_bytes(&bytes));
+        value.transpose().map_err(|_| invalid("the state of a connection cannot be read"))
+    }
 }
 
 pub(super) fn invalid(what: &str) -> io::Error {
@@ -107,6 +144,16 @@ pub(super) fn usage_in(payload: &[u8]) -> Option<(u64, Usage)> {
     let fields = payload.strip_prefix(USAGE)?;
     let (client, user, requests, written_bytes, subscriptions, idle_ms) = postcard::from_bytes(fields).ok()?;
     Some((client, Usage { user, requests, written_bytes, subscriptions, idle: Duration::from_millis(idle_ms) }))
+}
+
+/// Appends the frame that says how far the deliveries before it reach.
+pub(super) fn put_settled(settled: Option<Progress>, out: &mut Vec<u8>) {
+    put(&Down::Ready, &[SETTLED, &settled.map(Progress::encode).unwrap_or_default()].concat(), out);
+}
+
+/// Reads the payload of such a frame; `None` for any other.
+pub(super) fn settled_in(payload: &[u8]) -> Option<Option<Progress>> {
+    payload.strip_prefix(SETTLED).map(Progress::decode)
 }
 
 /// Appends the frame for a signal.
@@ -251,6 +298,31 @@ mod tests {
             assert_eq!(signal_in(&bytes[5..]), Some(signal));
         }
         assert_eq!(signal_in(ENDING), None);
+    }
+
+    #[test]
+    fn the_frames_of_sessions_are_frozen() {
+        let mut bytes = Vec::new();
+        put_settled(Some(Progress { epoch: 1, parts: 2 }), &mut bytes);
+        Preface::put(&Up::Ticket, &9_u8, &mut bytes);
+        Preface::put(&Down::Notice, &9_u8, &mut bytes);
+
+        assert_eq!(bytes, b"\x0b\0\0\0\0settled\x40\x01\x02\x02\0\0\0\x07\x09\x02\0\0\0\x02\x09");
+        assert_eq!([&b"settled"[..], b""].map(settled_in), [Some(None), None]);
+    }
+
+    #[tokio::test]
+    async fn a_preface_may_be_longer_than_a_frame() {
+        let value = "x".repeat(MAX_FRAME_BYTES);
+        let mut bytes = Vec::new();
+        Preface::put(&Up::Ticket, &value, &mut bytes);
+
+        let mut reader = Reader::new(&*bytes);
+        let mut preface = Preface::default();
+        while let Ok((Up::Ticket, piece)) = reader.next().await {
+            preface.add(piece).unwrap();
+        }
+        assert_eq!([preface.take().unwrap(), preface.take().unwrap()], [Some(value), None]);
     }
 
     #[test]

@@ -8,16 +8,16 @@ use std::time::Duration;
 
 use bytes::BytesMut;
 use raft_net::{Socket, Stream};
-use redis_engine::{ClientId, Close, Delivery};
+use redis_engine::{ClientId, Close, Delivery, Dispatch};
 use tokio::io::{AsyncReadExt, ReadHalf, WriteHalf};
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
-use super::frames::{self, Down, ENDING, MAX_PAYLOAD_BYTES, RELAY_MAGIC, Reader, Up, invalid};
+use super::frames::{self, Down, ENDING, MAX_PAYLOAD_BYTES, Preface, RELAY_MAGIC, Reader, Up, invalid};
 use super::gauge::{self, Gauge};
 use super::silence;
 use crate::node::{Route, View};
-use crate::upstream::{Event, Mailbox, Switch, Upstream};
+use crate::upstream::{Event, Mailbox, Opening, Outlet, Switch, Upstream};
 
 /// A follower that is silent for so long has stalled, although its host answers. Its clients are disconnected, so that they are handed no more jobs.
 const MAX_SILENCE: Duration = Duration::from_secs(10);
@@ -27,6 +27,8 @@ const MAX_SILENCE: Duration = Duration::from_secs(10);
 struct Relayed {
     ours: BTreeMap<u64, ClientId>,
     theirs: BTreeMap<ClientId, u64>,
+    /// Of the connection that opens next.
+    ticket: Preface,
 }
 
 /// Serves a link until it or the epoch ends.
@@ -52,19 +54,20 @@ pub(crate) async fn serve(
     }
     // A node that does not lead would only relay further.
     let leads = || matches!(view.borrow().route, Route::Own { .. });
-    let upstream = if leads() { switch.upstream(patience).await } else { None };
-    let Some(upstream) = upstream.filter(|_| leads()) else { return Ok(()) };
+    let outlet = if leads() { switch.outlet(0, patience).await } else { None };
+    let Some(outlet) = outlet.filter(|_| leads()) else { return Ok(()) };
+    let upstream = &outlet.upstream;
 
     let (mailbox, relayed) = (Rc::new(Mailbox::default()), RefCell::default());
     let gauge = Gauge::new(&socket, None);
     let silence = || wait_for_loss(&socket, silence::limit(patience, &gauge));
     let ended = tokio::select! {
         biased;
-        ended = send(&mut writer, switch, &mailbox, &upstream, &relayed, &gauge) => ended,
-        failed = receive(&mut reader, silence, switch, &mailbox, &upstream, &relayed, &gauge) => failed,
+        ended = send(&mut writer, switch, &mailbox, &outlet, &relayed, &gauge) => ended,
+        failed = receive(&mut reader, silence, switch, &mailbox, upstream, &relayed, &gauge) => failed,
     };
     for id in relayed.into_inner().theirs.into_keys() {
-        let _ = upstream.send((id, Event::Closed)).await;
+        let _ = upstream.send((id, Event::Lost)).await;
     }
     ended
 }
@@ -129,12 +132,15 @@ impl Relayed {
         switch: &Switch,
         mailbox: &Rc<Mailbox>,
     ) -> io::Result<Option<(ClientId, Event)>> {
-        let Self { ours, theirs } = self;
+        let Self { ours, theirs, ticket } = self;
         let (client, event) = match header {
             Up::Hello { .. } | Up::Heartbeat => return Ok(None),
+            Up::Ticket => return ticket.add(payload).map(|()| None),
             Up::Opened(client, caller) => {
+                let entrance = frames::entrance_in(&payload);
+                let opening = Opening { caller, entrance, ticket: ticket.take()?, mailbox: Rc::clone(mailbox) };
                 theirs.insert(*ours.entry(client).or_insert_with(|| switch.next_client()), client);
-                (client, Event::Opened(caller, frames::entrance_in(&payload), Rc::clone(mailbox)))
+                (client, Event::Opened(Box::new(opening)))
             }
             Up::Input(client) => (client, Event::Input(payload)),
             Up::InputEnded(client) => (client, Event::InputEnded),
@@ -155,16 +161,28 @@ async fn send(
     writer: &mut WriteHalf<Stream>,
     switch: &Switch,
     mailbox: &Mailbox,
-    upstream: &Upstream,
+    outlet: &Outlet,
     relayed: &RefCell<Relayed>,
     gauge: &Gauge,
 ) -> io::Result<()> {
+    let upstream = &outlet.upstream;
     let mut heartbeats = gauge::heartbeats();
     let mut out = Vec::new();
-    frames::put(&Down::Ready, &[], &mut out);
+    let mut announced = outlet.settled();
+    frames::put_settled(announced, &mut out);
     let mut replaced = std::pin::pin!(switch.replaced(upstream));
     let mut is_ending = false;
+    let mut settled = announced;
+
     loop {
+        // It must not overtake a delivery.
+        if mailbox.is_empty() {
+            settled = outlet.settled();
+        }
+        if std::mem::replace(&mut announced, settled) != settled {
+            frames::put_settled(settled, &mut out);
+        }
+
         frames::send(writer, &mut out).await?;
         let deliveries = tokio::select! {
             biased;
@@ -190,8 +208,15 @@ async fn send(
         if deliveries.is_empty() {
             return Ok(());
         }
-        for Delivery { client, bytes, wants_report, close, credit_bytes } in deliveries {
+        settled = outlet.settled();
+
+        for Dispatch { delivery, notice } in deliveries {
+            let Delivery { client, bytes, wants_report, close, credit_bytes } = delivery;
             let Some(client) = relayed.borrow().theirs.get(&client).copied() else { continue };
+            if let Some(notice) = notice {
+                Preface::put(&Down::Notice, &notice, &mut out);
+            }
+
             let (closes, is_killed) = (close.is_some(), close == Some(Close::Now));
             frames::put(&Down::Delivery { client, wants_report, closes, is_killed, credit_bytes }, &bytes, &mut out);
             gauge.note_sent(bytes.len(), &Down::Ready, &mut out);

@@ -19,7 +19,7 @@ use tokio_util::sync::CancellationToken;
 use super::follower::{Leader, Link};
 use super::leader;
 use crate::node::{self, Caller, Node, Route, View};
-use crate::upstream::{Event, Events, Mailbox, Switch, Upstream};
+use crate::upstream::{Event, Events, Mailbox, Opening, Switch, Upstream};
 
 const MIB: usize = 1 << 20;
 const FAST: f64 = 1e9;
@@ -135,7 +135,7 @@ impl Relay {
             forgotten: CancellationToken::new(),
             busy_until: watch::Sender::new(Instant::now()),
         });
-        let mut events = SWITCH.with(|switch| switch.open());
+        let mut events = SWITCH.with(|switch| switch.open(None));
         let leader = Leader { node: Rc::clone(&network), id: 1, address: String::new() };
         let link = Link::open(&leader).await.unwrap();
         let (upstream, relayed) = mpsc::channel(256);
@@ -143,10 +143,12 @@ impl Relay {
         let serving = spawn_local(link.serve(leader, Settings::default().buffer_bytes, relayed, stopping, ending));
 
         let mailbox = Rc::new(Mailbox::default());
-        let opened = Event::Opened(Caller::at(([127, 0, 0, 1], 1).into()), None, Rc::clone(&mailbox));
+        let caller = Caller::at(([127, 0, 0, 1], 1).into());
+        let opened =
+            Event::Opened(Box::new(Opening { caller, entrance: None, ticket: None, mailbox: Rc::clone(&mailbox) }));
         upstream.send((ID, opened)).await.unwrap();
-        let Some((ID, Event::Opened(_, _, of_link))) = events.recv().await else { panic!("it was not relayed") };
-        Self { network, serving, upstream, mailbox, events, of_link }
+        let Some((ID, Event::Opened(opening))) = events.recv().await else { panic!("it was not relayed") };
+        Self { network, serving, upstream, mailbox, events, of_link: opening.mailbox }
     }
 
     /// Sends input as the window allows, and credits it as it arrives. Returns the time that takes, and the most that was in flight.
@@ -230,7 +232,7 @@ async fn both_ends_give_up_a_link_that_a_proxy_has_forgotten() {
         relay.network.forgotten.cancel();
         let ended = timeout(2 * node::patience(&*relay.network), relay.serving).await;
         assert_eq!(ended.unwrap().unwrap().unwrap_err().kind(), io::ErrorKind::TimedOut);
-        while !matches!(relay.events.recv().await, Some((ID, Event::Closed))) {}
+        while !matches!(relay.events.recv().await, Some((ID, Event::Lost))) {}
     })
     .await;
 }

@@ -30,6 +30,7 @@ mod read_lease;
 pub(crate) mod real_time;
 pub(crate) mod redis_jobs;
 mod redis_log;
+pub(crate) mod redis_messages;
 pub(crate) mod redis_probes;
 pub(crate) mod redis_strings;
 pub(crate) mod rights;
@@ -122,6 +123,7 @@ pub(crate) struct Checkers {
     pub(crate) exactly_once: exactly_once::ExactlyOnce,
     pub(crate) redis_strings: redis_strings::RedisStrings,
     pub(crate) redis_jobs: redis_jobs::RedisJobs,
+    pub(crate) redis_messages: redis_messages::RedisMessages,
 }
 
 impl Checkers {
@@ -154,6 +156,7 @@ impl Checkers {
             exactly_once: exactly_once::ExactlyOnce::default(),
             redis_strings: redis_strings::RedisStrings::default(),
             redis_jobs: redis_jobs::RedisJobs::default(),
+            redis_messages: redis_messages::RedisMessages::default(),
         }
     }
 

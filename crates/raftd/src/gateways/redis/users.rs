@@ -72,6 +72,16 @@ impl User for Account {
         self.cluster.auth().version()
     }
 
+    fn login(&self) -> Option<Vec<u8>> {
+        postcard::to_extend(&(&self.name, self.logged_in?), Vec::new()).ok()
+    }
+
+    fn with_login(&self, login: &[u8]) -> Option<Arc<dyn User>> {
+        let (name, identity) = postcard::from_bytes(login).ok()?;
+        let cluster = Arc::clone(&self.cluster);
+        Some(Arc::new(Self { cluster, name, logged_in: Some(identity), needs_users: self.needs_users }))
+    }
+
     fn knows(&self, name: &[u8]) -> bool {
         str::from_utf8(name).is_ok_and(|name| self.cluster.auth().identity(name).is_some())
     }

@@ -3,11 +3,13 @@
 
 use std::collections::VecDeque;
 
-use redis_engine::{ClientId, Delivery};
+use redis_engine::{ClientId, Dispatch, Notice, Session};
 use redis_resp::Reply;
 
-use super::commands::{Call, Role};
-use super::{Redis, RedisEvent, Upward};
+use super::commands::{Call, Question, Role};
+use super::gateway::Gateway;
+use super::sessions::Way;
+use super::{Downward, Redis, RedisEvent, Upward};
 use crate::checkers::Violation;
 use crate::coverage::Count;
 use crate::time::{MILLIS, SECONDS, Time};
@@ -26,24 +28,26 @@ pub(super) struct Client {
 }
 
 struct Connection {
-    id: ClientId,
-    node: usize,
-    /// When the last thing that it has sent reaches the executor.
-    arrives_at: Time,
-    received_bytes: u64,
+    way: Way,
+    /// Whether it has lost an executor, and has not heard from another yet.
+    is_resuming: bool,
+    /// Whether it has lost one since its last `EXEC`.
+    has_lost_watches: bool,
     unread: Vec<u8>,
     calls: VecDeque<Call>,
 }
 
-impl Connection {
-    fn send(&mut self, world: &mut World, delay: Time, what: Upward) {
-        self.arrives_at = self.arrives_at.max(world.now + delay);
-        world.schedule_redis(self.arrives_at, RedisEvent::ToExecutor { node: self.node, connection: self.id, what });
-    }
-}
-
 pub(super) fn all() -> Vec<Client> {
-    let roles = [Role::Reader, Role::Writer, Role::Writer, Role::Worker, Role::Worker, Role::Prober];
+    let roles = [
+        Role::Reader,
+        Role::Writer,
+        Role::Writer,
+        Role::Worker,
+        Role::Worker,
+        Role::Prober,
+        Role::Subscriber,
+        Role::Cacher,
+    ];
     roles.into_iter().map(|role| Client { role, serial: 0, connection: None }).collect()
 }
 
@@ -61,7 +65,7 @@ impl Redis {
         let role = self.client(client).role;
         let longest = match role {
             Role::Prober if self.prober.reads_left > 0 => 2 * MILLIS,
-            Role::Prober => 10 * SECONDS,
+            Role::Prober | Role::Subscriber | Role::Cacher => 10 * SECONDS,
             Role::Reader | Role::Writer | Role::Worker | Role::Auditor => self.random.pick(&PAUSES),
         };
         let time = self.random.below(longest);
@@ -89,7 +93,7 @@ impl Redis {
 
     /// Reads everything, once no worker is connected any more and no earlier attempt is in progress.
     pub(super) fn audit(&mut self, world: &mut World) {
-        if self.gateways.values().all(|gateway| gateway.open_connections().unwrap_or(0) == 0) {
+        if self.gateways.values().all(Gateway::is_unused) {
             self.disconnect(world, 0);
             self.send_pipeline(world, 0, Role::Auditor);
         }
@@ -109,34 +113,39 @@ impl Redis {
     }
 
     fn send_pipeline(&mut self, world: &mut World, client: usize, role: Role) {
-        let Some(mut connection) = self.client(client).connection.take().or_else(|| self.connect()) else {
+        let is_first = self.client(client).connection.is_none();
+        let Some(mut connection) = self.client(client).connection.take().or_else(|| self.connect(world, client, role))
+        else {
             return self.act_after(world, client, 300 * MILLIS);
         };
         let mut bytes = Vec::new();
-        for call in self.draw_pipeline(world, client, role, &mut bytes) {
-            world.trace.line(world.now, || format!("r{client} → n{} {call:?}", connection.node + 1));
+        for call in self.draw_pipeline(world, client, role, is_first, &mut bytes) {
+            world
+                .trace
+                .line(world.now, || format!("r{client} → {:?} {call:?}", connection.way.node.map(|node| node + 1)));
             connection.calls.push_back(call);
         }
         let rest = self.random.chance(200).then(|| bytes.split_off(self.random.index(bytes.len())));
         for piece in std::iter::once(bytes).chain(rest) {
-            connection.send(world, self.delay(), Upward::Input(piece));
+            connection.way.send_input(world, self.delay(), piece);
         }
         self.client(client).connection = Some(connection);
         let patience = if self.has_mishap(world) { self.delay() } else { PATIENCE };
         self.act_after(world, client, patience);
     }
 
-    /// Connects to any executor, which may be that of an epoch that is over.
-    fn connect(&mut self) -> Option<Connection> {
-        let mut open: Vec<_> =
-            self.gateways.iter_mut().filter(|(_, gateway)| gateway.open_connections().is_some()).collect();
-        let chosen = self.random.index(open.len());
-        let (node, gateway) = open.get_mut(chosen)?;
-        self.last_connection += 1;
-        let id = ClientId(self.last_connection);
-        gateway.accept(id);
-        let (unread, calls) = Default::default();
-        Some(Connection { id, node: **node, arrives_at: 0, received_bytes: 0, unread, calls })
+    fn connect(&mut self, world: &mut World, client: usize, role: Role) -> Option<Connection> {
+        // At a later executor, the audit might come before the last jobs are pushed back.
+        let has_session = !matches!(role, Role::Auditor) && self.random.chance(800);
+        let way = self.open_way(world, client, has_session)?;
+
+        Some(Connection {
+            way,
+            is_resuming: false,
+            has_lost_watches: false,
+            unread: Vec::new(),
+            calls: VecDeque::new(),
+        })
     }
 
     /// The client gives its connection up. The executor learns that later, and may serve it until then.
@@ -146,42 +155,107 @@ impl Redis {
         world.coverage.add(Count::RedisUnknown, connection.calls.len() as u64);
         connection.calls.iter().for_each(|call| call.abandon(world));
         if self.random.chance(500) {
-            connection.send(world, self.delay(), Upward::InputEnded);
+            connection.way.send(world, self.delay(), Upward::InputEnded);
         }
-        connection.send(world, self.random.below(300 * MILLIS), Upward::Closed);
+        connection.way.send(world, self.random.below(300 * MILLIS), Upward::Closed);
     }
 
-    pub(super) fn reach_client(&mut self, world: &mut World, id: ClientId, delivery: Option<Box<Delivery>>) {
-        let is_its = |client: &Client| client.connection.as_ref().is_some_and(|connection| connection.id == id);
-        let Some(client) = self.clients.iter().position(is_its) else { return };
-        let Some(delivery) = delivery.filter(|_| !self.has_mishap(world)) else {
-            self.disconnect(world, client);
-            return self.pause(world, client);
+    fn take_connection(&mut self, is_wanted: impl Fn(&Way) -> bool) -> Option<(usize, Connection)> {
+        let take = |client: &mut Client| client.connection.take_if(|connection| is_wanted(&connection.way));
+        self.clients.iter_mut().enumerate().find_map(|(index, client)| Some((index, take(client)?)))
+    }
+
+    pub(super) fn resume(&mut self, world: &mut World, id: ClientId) {
+        let Some((client, mut connection)) = self.take_connection(|way| way.id == id) else { return };
+
+        if !self.attach(world, &mut connection.way) {
+            world.schedule_redis(world.now + 100 * MILLIS, RedisEvent::Resume { connection: id });
+        }
+        self.client(client).connection = Some(connection);
+    }
+
+    pub(super) fn reach_client(&mut self, world: &mut World, id: ClientId, what: Downward) {
+        let is_attached = |way: &Way| way.id == id && way.node.is_some();
+        let Some((client, mut connection)) = self.take_connection(is_attached) else { return };
+
+        let goes_on = match what {
+            Downward::Settled(settled) => {
+                connection.way.settled = settled;
+                true
+            }
+            Downward::Dispatch(dispatch) if !self.has_mishap(world) => {
+                self.receive(world, client, &mut connection, *dispatch)
+            }
+            Downward::Dispatch(_) | Downward::Ended => self.leave_executor(world, client, &mut connection),
         };
-        let Some(mut connection) = self.client(client).connection.take() else { return };
-        connection.received_bytes += delivery.bytes.len() as u64;
+
+        self.client(client).connection = Some(connection);
+        if !goes_on {
+            self.disconnect(world, client);
+            self.pause(world, client);
+        }
+    }
+
+    /// Returns whether the connection goes on.
+    fn leave_executor(&mut self, world: &mut World, client: usize, connection: &mut Connection) -> bool {
+        world.trace.line(world.now, || format!("r{client} loses its executor"));
+        connection.is_resuming = true;
+        connection.has_lost_watches = true;
+
+        self.detach(world, &mut connection.way)
+    }
+
+    /// Returns whether the connection goes on.
+    fn receive(&mut self, world: &mut World, client: usize, connection: &mut Connection, dispatch: Dispatch) -> bool {
+        let Dispatch { delivery, notice } = dispatch;
+        if matches!(notice, Some(Notice::Checkpoint(_))) && std::mem::take(&mut connection.is_resuming) {
+            world.coverage.count(Count::RedisResumed);
+            world.coverage.add(Count::RedisResumedInFlight, (!connection.calls.is_empty()).into());
+            world
+                .coverage
+                .add(Count::RedisResumedSubscriber, matches!(self.client(client).role, Role::Subscriber).into());
+        }
+        if let Some((session, notice)) = connection.way.session.as_mut().zip(notice) {
+            session.handle(notice);
+        }
+
+        connection.way.received_bytes += delivery.bytes.len() as u64;
         if delivery.wants_report && !self.has_mishap(world) {
             // A late report meets the receipts of the next pops in the pipeline.
             let delay = if connection.calls.len() > 1 { self.random.below(SECONDS) } else { self.delay() };
-            connection.send(world, delay, Upward::Written(connection.received_bytes));
+            connection.way.send(world, delay, Upward::Written(connection.way.received_bytes));
         }
-        connection.unread.extend(delivery.bytes);
-        while let Ok(Some((reply, size_bytes))) = Reply::decode(&connection.unread)
-            && let Some(call) = connection.calls.pop_front()
-        {
-            connection.unread.drain(..size_bytes);
-            world.trace.line(world.now, || format!("r{client} ← {call:?}: {reply:?}"));
-            self.take_reply(world, call, &reply);
-        }
-        // Only a page of a long reply ends within one, and an executor has no reason to close the connection of such a client.
-        let is_page = delivery.wants_report && !connection.calls.is_empty();
-        if (!connection.unread.is_empty() && !is_page) || delivery.close.is_some() {
-            let what = format!("r{client} gets \"{}\" and {:?}", connection.unread.escape_ascii(), delivery.close);
+
+        connection.unread.extend(&delivery.bytes);
+        self.read_replies(world, client, connection);
+
+        // Only a page of a long reply ends within one.
+        let is_page = (delivery.wants_report || delivery.bytes.is_empty()) && !connection.calls.is_empty();
+        if !connection.unread.is_empty() && !is_page {
+            let what = format!("r{client} gets \"{}\"", connection.unread.escape_ascii());
             world.require(Err(Violation::new("Clients and servers understand each other", what)));
         }
-        if connection.calls.is_empty() {
-            self.pause(world, client);
+
+        let is_dismissed = connection.way.session.as_ref().is_some_and(Session::is_dismissed);
+        delivery.close.is_none() && (!is_dismissed || self.leave_executor(world, client, connection))
+    }
+
+    fn read_replies(&mut self, world: &mut World, client: usize, connection: &mut Connection) {
+        while let Ok(Some((reply, size_bytes))) = Reply::decode(&connection.unread) {
+            if !self.take_push(world, &reply) {
+                let Some(call) = connection.calls.pop_front() else { return };
+                world.trace.line(world.now, || format!("r{client} ← {call:?}: {reply:?}"));
+
+                let is_exec = matches!(call, Call::Probe(Question::HasChanged(_)));
+                let may_fail_anyway = is_exec && std::mem::take(&mut connection.has_lost_watches);
+                if !(may_fail_anyway && reply == Reply::NullArray) {
+                    self.take_reply(world, call, &reply);
+                }
+                if connection.calls.is_empty() {
+                    self.pause(world, client);
+                }
+            }
+            connection.unread.drain(..size_bytes);
         }
-        self.client(client).connection = Some(connection);
     }
 }

@@ -38,6 +38,9 @@ pub(super) enum Role {
     Worker,
     /// It reads the probes after each write to them.
     Prober,
+    Subscriber,
+    /// It reads one key, with tracking.
+    Cacher,
     /// It reads all strings and the list of jobs, at the end of the run.
     Auditor,
 }
@@ -78,6 +81,10 @@ pub(super) enum Call {
     Drain(i64),
     Probe(Question),
     Deletion,
+    Hello,
+    Subscribe,
+    Publish(i64),
+    CachedRead,
     Push(i64),
     Pop,
     List,
@@ -100,7 +107,9 @@ impl Call {
             }
             Self::Push(job) => world.checkers.redis_jobs.refused(job),
             Self::Status | Self::Drain(_) | Self::Deletion | Self::Pop => {}
-            Self::Probe(_) | Self::List => return None,
+            Self::Probe(_) | Self::List | Self::Hello | Self::Subscribe | Self::Publish(_) | Self::CachedRead => {
+                return None;
+            }
         }
         Some(())
     }
@@ -157,6 +166,7 @@ impl Redis {
         world: &mut World,
         client: usize,
         role: Role,
+        is_first: bool,
         bytes: &mut Vec<u8>,
     ) -> Vec<Call> {
         let mut pipeline = Pipeline { client, bytes, calls: Vec::new() };
@@ -169,18 +179,35 @@ impl Redis {
             self.add_probe_read(world, &mut pipeline);
             return pipeline.calls;
         }
+        if is_first && matches!(role, Role::Subscriber) {
+            pipeline.add(&["HELLO", "3"], Call::Hello);
+            pipeline.add(&["SUBSCRIBE", "news"], Call::Subscribe);
+        }
+        if is_first && matches!(role, Role::Cacher) {
+            self.cached = None;
+            pipeline.add(&["HELLO", "3"], Call::Hello);
+            pipeline.add(&["CLIENT", "TRACKING", "ON"], Call::Status);
+        }
+
         for _ in 0..self.random.pick(&[1, 1, 2, 3]) {
             // Increments never lead from one value to another.
             self.last_value += 1_000;
             let (slot, value) = (self.random.index(SLOTS), self.last_value);
-            match (role, self.random.below(14)) {
+            match (role, self.random.below(17)) {
+                (Role::Subscriber, _) => pipeline.add(&["PING"], Call::Status),
+                (Role::Cacher, _) => pipeline.add(&["GET", "cached"], Call::CachedRead),
+                (Role::Writer, 14) => pipeline.add(&["SET", "cached", &value.to_string()], Call::Status),
+                (Role::Writer, 15..) => {
+                    let message = world.checkers.redis_messages.next_message();
+                    pipeline.add(&["PUBLISH", "news", &message.to_string()], Call::Publish(message));
+                }
                 (Role::Worker, _) => pipeline.add(&["BLPOP", "jobs", "1"], Call::Pop),
                 (Role::Writer, 0..4) => {
                     let job = world.checkers.redis_jobs.next_job();
                     pipeline.add(&["RPUSH", "jobs", &job.to_string()], Call::Push(job));
                 }
                 (Role::Writer, 10) if self.random.chance(200) => pipeline.add_drain(value),
-                (Role::Writer, 12..) => self.add_probe_write(world, &mut pipeline, value),
+                (Role::Writer, 12..14) => self.add_probe_write(world, &mut pipeline, value),
                 // Its expiry is a write that no client has asked for.
                 (Role::Writer, 4) => pipeline.add(&["SET", "lock", "held", "PX", "200"], Call::Status),
                 (Role::Writer, 5..10) => {
@@ -267,6 +294,10 @@ impl Redis {
                 return (replies.iter().filter(|reply| **reply == elements).count() == DRAIN_READS).then_some(());
             }
             (Call::Probe(question), _) => question.check(world, reply)?,
+            (Call::Hello, Reply::Map(_)) => {}
+            (Call::Subscribe, Reply::Push(_)) => world.checkers.redis_messages.begin_anew(),
+            (Call::Publish(message), Reply::Integer(_)) => world.checkers.redis_messages.acknowledged(message),
+            (Call::CachedRead, Reply::Bulk(_) | Reply::Null) => self.cache(world, reply),
             (Call::Push(job), Reply::Integer(1..)) => world.checkers.redis_jobs.acknowledged(job),
             (Call::Pop, Reply::Array(popped)) => self.find_job(world, popped.get(1)?)?,
             (Call::List, Reply::Array(jobs)) => {

@@ -14,11 +14,12 @@ use bytes::Bytes;
 use kv_service::RedisLease;
 use raft_core::{Raft, Term};
 use raft_node::Failure;
-use redis_engine::{Actions, Anybody, ClientId, Clock, Executor, Peer, Request, Settings};
+use redis_engine::{Anybody, ClientId, Clock, Dispatch, Executor, Peer, Reason, Request, Settings, Work};
 use redis_state::{Entry, Progress};
 use tokio::sync::oneshot::{self, error::TryRecvError};
 
-use super::{Redis, RedisEvent, Upward};
+use super::{Downward, Redis, RedisEvent, Upward};
+use crate::checkers::Violation;
 use crate::coverage::Count;
 use crate::node::{Process, ProcessEvent};
 use crate::time::{MILLIS, SECONDS, Time};
@@ -87,6 +88,18 @@ struct Epoch {
 }
 
 impl Epoch {
+    /// These clients give no cause to be closed, except that they may not be resumed.
+    fn check_closures(&mut self, world: &mut World) {
+        for (reason, closures) in self.executor.take_closures() {
+            world.coverage.add(Count::RedisNotResumed, closures.count);
+            world.trace.line(world.now, || format!("an executor closes a connection: {}", reason.text));
+
+            if !["lost_reply", "unknown_outcome", "missed_message"].contains(&reason.label) {
+                world.require(Err(Violation::new("Clients and servers understand each other", reason.text.to_owned())));
+            }
+        }
+    }
+
     /// This needs no iteration of the server, which may be paused.
     fn read_under_lease(&self, world: &World, node: usize) -> Option<Progress> {
         let machine = world.node(node);
@@ -96,16 +109,25 @@ impl Epoch {
 }
 
 impl Gateway {
-    /// How many connections it has, if it accepts more.
-    pub(super) fn open_connections(&self) -> Option<usize> {
-        self.epoch.as_ref().filter(|epoch| epoch.drains_until.is_none()).map(|epoch| epoch.connections.len())
+    fn open_epoch(&self) -> Option<&Epoch> {
+        self.epoch.as_ref().filter(|epoch| epoch.drains_until.is_none())
     }
 
-    pub(super) fn accept(&mut self, connection: ClientId) {
-        let Some(epoch) = &mut self.epoch else { return };
-        let peer = Peer { address: SocketAddr::from((Ipv4Addr::LOCALHOST, 0)), user: Arc::new(Anybody) };
-        epoch.executor.handle_connected(connection, peer);
+    /// Whether it accepts connections.
+    pub(super) fn is_open(&self) -> bool {
+        self.open_epoch().is_some()
+    }
+
+    /// Whether it keeps no job for a client that it has or expects.
+    pub(super) fn is_unused(&self) -> bool {
+        self.open_epoch().is_none_or(|epoch| epoch.connections.is_empty() && epoch.executor.orphans_due_at().is_none())
+    }
+
+    /// Returns how far its executor is settled.
+    pub(super) fn accept(&mut self, connection: ClientId) -> Option<Progress> {
+        let epoch = self.epoch.as_mut()?;
         epoch.connections.insert(connection, 0);
+        epoch.executor.settled()
     }
 
     /// The audit after healing needs an epoch, which returns the jobs of earlier workers.
@@ -162,7 +184,15 @@ impl Redis {
         let Some(epoch) = gateway.epoch.as_mut().filter(|epoch| epoch.connections.contains_key(&connection)) else {
             return;
         };
+
+        let peer = || Peer { address: SocketAddr::from((Ipv4Addr::LOCALHOST, 0)), user: Arc::new(Anybody) };
         match what {
+            Upward::Opened(Some(ticket)) => epoch.executor.handle_attached(connection, peer(), &ticket),
+            Upward::Opened(None) => epoch.executor.handle_connected(connection, peer()),
+            Upward::Lost => {
+                epoch.connections.remove(&connection);
+                epoch.executor.handle_lost(connection);
+            }
             Upward::Input(bytes) => epoch.executor.handle_input(connection, bytes.as_slice().into()),
             Upward::InputEnded => epoch.executor.handle_input_ended(connection),
             Upward::Written(bytes) => epoch.executor.handle_written(connection, bytes),
@@ -234,31 +264,56 @@ impl Redis {
         if is_disk_full {
             world.checkers.redis_probes().allow_hidden_expiry();
         }
-        // A transfer that is prepared, and then fails.
+        // A transfer that is prepared, and then mostly fails.
         if !world.is_healed && self.random.chance(10) {
             epoch.executor.prepare_handover();
         }
-        let Actions { requests, deliveries, .. } = epoch.executor.flush();
+        if gateway.is_read_only {
+            // It cannot note its messages in the log, and another executor may have the subscriber.
+            world.checkers.redis_messages.begin_anew();
+        }
+
+        let Work { requests, dispatches, .. } = epoch.executor.work();
+        world.coverage.add(Count::RedisDrained, if is_deposed { dispatches.len() as u64 } else { 0 });
+        self.dispatch(world, epoch, dispatches);
+        epoch.check_closures(world);
+
         let resumes = epoch.executor.is_ready_to_hand_over();
         if resumes {
             world.coverage.count(Count::RedisHandover);
             epoch.executor.cancel_handover();
         }
-        for delivery in deliveries {
-            let connection = delivery.client;
-            let Some(arrives_at) = epoch.connections.get_mut(&connection) else { continue };
-            world.coverage.add(Count::RedisDrained, is_deposed.into());
-            *arrives_at = (*arrives_at).max(world.now + self.delay());
-            world.schedule_redis(*arrives_at, RedisEvent::ToClient { connection, delivery: Some(Box::new(delivery)) });
-        }
-        if epoch.executor.is_over() || epoch.drains_until.is_some_and(|until| world.now >= until) {
+
+        let hands_over = resumes && self.random.chance(300);
+        if hands_over || epoch.executor.is_over() || epoch.drains_until.is_some_and(|until| world.now >= until) {
+            world.coverage.add(Count::RedisJobReturned, epoch.executor.statistics().returned_elements);
+            epoch.executor.end(Reason::STOPPING);
+            let last = epoch.executor.work().dispatches;
+            self.dispatch(world, epoch, last);
             return false;
         }
+
         let wakeup = epoch.executor.next_wakeup().map(|wakeup| wakeup.as_nanos() as Time);
         if let Some(at) = wakeup.into_iter().chain(epoch.drains_until).chain(resumes.then_some(world.now)).min() {
             gateway.plan_turn(world, node, at);
         }
         requests.into_iter().all(|request| self.carry_out(world, node, gateway, request))
+    }
+
+    fn dispatch(&mut self, world: &mut World, epoch: &mut Epoch, dispatches: Vec<Dispatch>) {
+        let mut all = Vec::from_iter(
+            dispatches.into_iter().map(|next| (next.delivery.client, Downward::Dispatch(Box::new(next)))),
+        );
+        // A link reports this only now and then.
+        if self.random.chance(100) {
+            all.extend(epoch.connections.keys().map(|id| (*id, Downward::Settled(epoch.executor.settled()))));
+        }
+
+        for (connection, what) in all {
+            let Some(arrives_at) = epoch.connections.get_mut(&connection) else { continue };
+            *arrives_at = (*arrives_at).max(world.now + self.delay());
+            world.schedule_redis(*arrives_at, RedisEvent::ToClient { connection, what });
+        }
     }
 
     fn begin_epoch(&mut self, world: &mut World, node: usize, epoch: u64, is_read_only: bool) -> Option<Epoch> {
@@ -275,6 +330,7 @@ impl Redis {
         let mut executor = create(draft, settings, clock, self.random.bits());
         // With a long one, no renewed proof shows an executor that it was replaced.
         executor.set_election_timeout(Duration::from_nanos(self.random.pick(&[150 * MILLIS, 30 * SECONDS])));
+        executor.enable_sessions(Duration::from_secs(1));
         let server = &mut world.node_mut(node).process.as_mut()?.server;
         let lease = self.plan.has_lease_reads.then(|| server.with_service(|service, _| service.share_redis_lease()));
         Some(Epoch { executor, connections: BTreeMap::new(), drains_until: None, lease })
@@ -319,7 +375,7 @@ impl Redis {
         !self.random.chance(if is_torn { 200 } else { 50 })
     }
 
-    /// Drops the executor. Its connections end after the replies that were already sent.
+    /// Drops the executor. Its connections lose it after the replies that were already sent.
     pub(super) fn end_epoch(&mut self, world: &mut World, node: usize) {
         let Some(gateway) = self.gateways.get_mut(&node) else { return };
         (gateway.begun_in, gateway.begins_at) = (None, world.now + RETRY_AFTER);
@@ -335,7 +391,7 @@ impl Redis {
         world.coverage.add(Count::RedisJobReturned, executor.statistics().returned_elements);
         for (connection, arrives_at) in connections {
             let at = arrives_at.max(world.now + self.delay());
-            world.schedule_redis(at, RedisEvent::ToClient { connection, delivery: None });
+            world.schedule_redis(at, RedisEvent::ToClient { connection, what: Downward::Ended });
         }
     }
 }

@@ -4,6 +4,8 @@
 //! |---|---|
 //! | `gateway` | drives a server's [`redis_engine::Executor`] as `redis-gateway` does, but with delays and losses |
 //! | `clients` | connections, and the bytes on them |
+//! | `sessions` | how a connection moves from one executor to the next |
+//! | `pushes` | the clients that subscribe and that cache |
 //! | `commands` | what clients send, and what the checkers learn from the replies |
 //! | `probes` | reads that meet uncommitted writes on purpose |
 //!
@@ -14,13 +16,17 @@ mod clients;
 mod commands;
 mod gateway;
 mod probes;
+mod pushes;
+mod sessions;
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use bytes::Bytes;
-use redis_engine::{ClientId, Delivery};
+use redis_engine::{ClientId, Dispatch, Ticket};
+use redis_resp::Reply;
+use redis_state::Progress;
 
 use self::clients::Client;
 use self::gateway::Gateway;
@@ -42,8 +48,10 @@ pub(crate) enum RedisEvent {
     Turn { node: usize },
     /// Something of a connection reaches its executor.
     ToExecutor { node: usize, connection: ClientId, what: Upward },
-    /// Replies reach a client's socket; `None` if its executor has ended.
-    ToClient { connection: ClientId, delivery: Option<Box<Delivery>> },
+    /// Something of an executor reaches the node that has a client's socket.
+    ToClient { connection: ClientId, what: Downward },
+    /// A connection that has lost its executor looks for another.
+    Resume { connection: ClientId },
     /// A client's timer.
     Client { client: usize, serial: u64 },
 }
@@ -51,10 +59,20 @@ pub(crate) enum RedisEvent {
 /// What an executor learns about a connection.
 #[derive(Debug)]
 pub(crate) enum Upward {
+    Opened(Option<Box<Ticket>>),
     Input(Vec<u8>),
     InputEnded,
     Written(u64),
+    Lost,
     Closed,
+}
+
+/// What a connection learns from its executor.
+#[derive(Debug)]
+pub(crate) enum Downward {
+    Dispatch(Box<Dispatch>),
+    Settled(Option<Progress>),
+    Ended,
 }
 
 /// The Redis clients and the gateways of a run.
@@ -70,6 +88,8 @@ pub(crate) struct Redis {
     late_parts: BTreeMap<u64, (u64, Bytes)>,
     clients: Vec<Client>,
     prober: Prober,
+    /// What the client that caches has read, until it is invalidated.
+    cached: Option<Reply>,
     last_connection: u64,
     last_value: i64,
     /// Whether the list of jobs was read after all workers had left.
@@ -86,6 +106,7 @@ impl Redis {
             late_parts: BTreeMap::new(),
             clients: clients::all(),
             prober: Prober::default(),
+            cached: None,
             last_connection: 0,
             last_value: 0,
             is_audited: false,
@@ -130,7 +151,8 @@ impl World {
         self.with_redis(|redis, world| match event {
             RedisEvent::Turn { node } => redis.turn(world, node),
             RedisEvent::ToExecutor { node, connection, what } => redis.reach_executor(world, node, connection, what),
-            RedisEvent::ToClient { connection, delivery } => redis.reach_client(world, connection, delivery),
+            RedisEvent::ToClient { connection, what } => redis.reach_client(world, connection, what),
+            RedisEvent::Resume { connection } => redis.resume(world, connection),
             RedisEvent::Client { client, serial } => redis.client_acts(world, client, serial),
         });
     }

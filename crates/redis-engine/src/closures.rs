@@ -38,6 +38,22 @@ impl Reason {
         label: "request_memory",
         text: "requests, watches and subscriptions take too much memory; send less at once, or raise --memory",
     };
+    /// The way to the executor has ended, and the feature level does not let the connection go on at another.
+    pub const RELAY_LOST: Self = Self { label: "relay_lost", text: "the link to the leader has ended" };
+    pub(crate) const LOST_REPLY: Self =
+        Self { label: "lost_reply", text: "a reply was lost with the leader, and the log has no copy of it" };
+    pub(crate) const LOST_REQUEST: Self = Self {
+        label: "request_memory",
+        text: "the leader has changed, and a request was too large to keep; send less at once, or raise --memory",
+    };
+    pub(crate) const UNKNOWN_OUTCOME: Self =
+        Self { label: "unknown_outcome", text: "the leader cannot find out whether an interrupted command has run" };
+    pub(crate) const REPEATED_FAILURE: Self =
+        Self { label: "unknown_outcome", text: "one leader after the other has failed before it answered a command" };
+    pub(crate) const INTERRUPTED_SUBSCRIBER: Self = Self {
+        label: "missed_message",
+        text: "a subscriber or a client of MONITOR may have missed a message while it had no leader",
+    };
     /// The node that has accepted the connection stops.
     pub const STOPPING: Self = Self { label: "stopping", text: "the client's node is stopping" };
 }

@@ -1,0 +1,188 @@
+//! A connection at one upstream. It knows nothing of the protocol: it moves bytes, and reports how many it has written.
+
+use std::cell::RefCell;
+use std::io;
+use std::pin::Pin;
+use std::task::{Poll, ready};
+use std::time::Duration;
+
+use bytes::BytesMut;
+use raft_net::Socket;
+use redis_engine::{ClientId, Dispatch, Notice, Reason, Session};
+use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, ReadBuf};
+use tokio::time::sleep;
+
+use crate::acknowledgements::Acknowledgements;
+use crate::upstream::{Event, Mailbox, Outlet, Upstream};
+
+const CONGESTED_READ_BYTES: usize = 4 << 10;
+const MAX_READ_BYTES: usize = 64 << 10;
+/// How long a connection that is closed still waits for its client to read.
+pub(crate) const LINGER: Duration = Duration::from_secs(1);
+
+thread_local! {
+    /// All connections read into this, so that an idle one has no buffer, and input takes no more memory than its length.
+    static SCRATCH: RefCell<Vec<u8>> = RefCell::new(vec![0; MAX_READ_BYTES]);
+}
+
+/// Why an attachment has ended.
+pub(crate) enum Ending {
+    /// The executor has closed the connection, and all its bytes are written.
+    Closed,
+    /// The upstream has ended or let the session go, and all its bytes are written.
+    Detached,
+    /// The connection must end at once. There is a reason unless the client or the executor has decided that.
+    Broken(Option<Reason>),
+}
+
+pub(crate) struct Attachment<'a> {
+    pub(crate) id: ClientId,
+    pub(crate) socket: &'a Socket,
+    pub(crate) outlet: &'a Outlet,
+    pub(crate) mailbox: &'a Mailbox,
+    pub(crate) session: Option<&'a RefCell<Session>>,
+}
+
+impl Attachment<'_> {
+    /// Passes on the `unanswered` input of earlier attachments, and then serves the socket.
+    pub(crate) async fn serve(
+        &self,
+        reader: &mut (impl AsyncRead + Unpin),
+        writer: &mut (impl AsyncWrite + Unpin),
+        unanswered: BytesMut,
+    ) -> Ending {
+        let acknowledgements = Acknowledgements::new(self.socket, self.id, &self.outlet.upstream);
+
+        tokio::select! {
+            biased;
+            () = self.mailbox.killed.notified() => Ending::Broken(None),
+            written = self.write(writer, &acknowledgements) => written.unwrap_or_else(broken_by),
+            error = self.read(reader, unanswered, &acknowledgements) => broken_by(error),
+            never = acknowledgements.keep_reporting() => match never {},
+            () = self.outstay() => Ending::Broken(Some(Reason::RELAY_LOST)),
+        }
+    }
+
+    /// Returns when a connection that cannot move has had its time to read the last replies.
+    async fn outstay(&self) {
+        self.outlet.upstream.closed().await;
+        if self.outlet.settled().is_some() {
+            std::future::pending::<()>().await;
+        }
+        sleep(LINGER).await;
+    }
+
+    async fn report(&self, event: Event) {
+        // The writing half notices the end of the upstream.
+        let _ = self.outlet.upstream.send((self.id, event)).await;
+    }
+
+    /// Returns only if the connection fails.
+    async fn read(
+        &self,
+        reader: &mut (impl AsyncRead + Unpin),
+        unanswered: BytesMut,
+        acknowledgements: &Acknowledgements<'_>,
+    ) -> io::Error {
+        let window = &self.mailbox.window;
+        for input in unanswered.chunks(MAX_READ_BYTES) {
+            window.room().await;
+            window.spend(input.len());
+            self.report(Event::Input(input.into())).await;
+        }
+        drop(unanswered);
+
+        loop {
+            window.room().await;
+            match read_some(reader, &self.outlet.upstream).await {
+                Ok(input) if !input.is_empty() => {
+                    // At once, since this future may be dropped at its next wait.
+                    if let Some(session) = self.session {
+                        session.borrow_mut().note_input(&input);
+                    }
+
+                    window.spend(input.len());
+                    acknowledgements.handle_input().await;
+                    self.report(Event::Input(input)).await;
+                }
+                // Some libraries close a connection by resetting it. To the executor, the client has then ended it like any other.
+                ended => {
+                    acknowledgements.handle_end(ended.as_ref().err()).await;
+                    self.report(Event::InputEnded).await;
+                    let Err(error) = ended else { return std::future::pending().await };
+                    return error;
+                }
+            }
+        }
+    }
+
+    /// Returns when all is written that the client will get from this upstream.
+    async fn write(
+        &self,
+        writer: &mut (impl AsyncWrite + Unpin),
+        acknowledgements: &Acknowledgements<'_>,
+    ) -> io::Result<Ending> {
+        let socket = self.socket;
+        let mut bytes = 0;
+
+        loop {
+            let dispatches = self.mailbox.take(&self.outlet.upstream).await;
+            if dispatches.is_empty() {
+                return Ok(Ending::Detached);
+            }
+
+            for Dispatch { delivery, notice } in dispatches {
+                let is_dismissed = self.inform_session(notice);
+
+                // A write to a client that has left succeeds once, so without acknowledgements that must be asked before.
+                let may_arrive =
+                    delivery.wants_report && (socket.acknowledged_bytes().is_some() || !socket.has_peer_closed());
+                writer.write_all(&delivery.bytes).await?;
+                writer.flush().await?;
+                bytes += delivery.bytes.len() as u64;
+
+                if may_arrive {
+                    acknowledgements.expect(bytes);
+                }
+                if delivery.wants_report {
+                    self.report(Event::Written { bytes, has_arrived: false }).await;
+                }
+
+                if delivery.close.is_some() {
+                    // The end of the connection returns the jobs that have not arrived.
+                    acknowledgements.report_all().await;
+                    return Ok(Ending::Closed);
+                }
+                if is_dismissed {
+                    return Ok(Ending::Detached);
+                }
+            }
+        }
+    }
+
+    /// Returns whether the executor has let the session go.
+    fn inform_session(&self, notice: Option<Notice>) -> bool {
+        let Some((session, notice)) = self.session.zip(notice) else { return false };
+
+        let mut session = session.borrow_mut();
+        session.handle(notice);
+        session.is_dismissed()
+    }
+}
+
+/// The system ends a connection whose client has taken nothing for a minute. Any other error comes from the client.
+fn broken_by(error: io::Error) -> Ending {
+    Ending::Broken((error.kind() == io::ErrorKind::TimedOut).then_some(Reason::STALLED))
+}
+
+fn read_some(reader: &mut (impl AsyncRead + Unpin), upstream: &Upstream) -> impl Future<Output = io::Result<BytesMut>> {
+    std::future::poll_fn(|context| {
+        SCRATCH.with_borrow_mut(|scratch| {
+            // Each of thousands of connections may wait for a congested upstream with what it has read.
+            let max_bytes = if upstream.capacity() == 0 { CONGESTED_READ_BYTES } else { MAX_READ_BYTES };
+            let mut buffer = ReadBuf::new(scratch.split_at_mut(max_bytes).0);
+            ready!(Pin::new(&mut *reader).poll_read(context, &mut buffer))?;
+            Poll::Ready(Ok(buffer.filled().into()))
+        })
+    })
+}

@@ -1,0 +1,75 @@
+//! Clients that never repeat a command, through kills, pauses and transfers of the leader.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::thread::JoinHandle;
+
+use raftd_tests::patience::until;
+use raftd_tests::{Cluster, Redis};
+
+const CONNECTIONS: u64 = 50;
+
+/// A connection that increments a key of its own until it ends.
+struct Counter {
+    node: u64,
+    count: Arc<AtomicU64>,
+    thread: JoinHandle<()>,
+}
+
+impl Counter {
+    fn start(cluster: &Cluster, node: u64, key: &str) -> Self {
+        let mut redis = Redis::ready(&cluster.address(node));
+        let request = format!("INCR {key}");
+        let count = Arc::<AtomicU64>::default();
+
+        let counted = Arc::clone(&count);
+        let thread = std::thread::spawn(move || {
+            while let Ok(reply) = redis.try_ask(&request) {
+                assert_eq!(reply, (counted.load(Ordering::SeqCst) + 1).to_string(), "{request}");
+                counted.fetch_add(1, Ordering::SeqCst);
+            }
+        });
+        Self { node, count, thread }
+    }
+}
+
+/// The second reply from now on is that of a later command.
+fn wait_for_replies<'a>(counters: impl Iterator<Item = &'a Counter>) {
+    for (counter, before) in Vec::from_iter(counters.map(|counter| (counter, counter.count.load(Ordering::SeqCst)))) {
+        until(|| counter.count.load(Ordering::SeqCst), |count| *count > before + 2 || counter.thread.is_finished());
+        assert!(!counter.thread.is_finished(), "a connection of node {} has ended", counter.node);
+    }
+}
+
+/// `LEADER_CHANGES=100` makes it a long run.
+#[test]
+fn no_connection_of_a_surviving_node_ends_and_every_counter_is_exact() {
+    let changes = std::env::var("LEADER_CHANGES").map_or(9, |number| number.parse().unwrap());
+    let mut cluster = Cluster::start(3);
+    let mut counters =
+        Vec::from_iter((0..CONNECTIONS).map(|key| Counter::start(&cluster, key % 3 + 1, &key.to_string())));
+
+    for change in 0..changes {
+        let leader = cluster.leader();
+        match change % 3 {
+            0 => {
+                cluster.node(leader).kill();
+                cluster.node(leader).start();
+                for (key, counter) in counters.iter_mut().enumerate().filter(|(_, counter)| counter.node == leader) {
+                    let next = Counter::start(&cluster, leader, &format!("{key}:{change}"));
+                    std::mem::replace(counter, next).thread.join().unwrap();
+                }
+            }
+            1 => {
+                cluster.node(leader).pause();
+                wait_for_replies(counters.iter().filter(|counter| counter.node != leader));
+                cluster.node(leader).resume();
+            }
+            _ => drop(until(|| cluster.ctl().run(&["leader", "transfer"]), |answer| answer.code == 0)),
+        }
+        wait_for_replies(counters.iter());
+    }
+
+    cluster.kill_all();
+    counters.into_iter().for_each(|counter| counter.thread.join().unwrap());
+}

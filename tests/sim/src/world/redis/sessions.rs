@@ -1,0 +1,81 @@
+//! The node that has a client's socket. Here each client has its own, which outlives all executors.
+
+use redis_engine::{ClientId, InputBudget, Session, SessionId};
+use redis_state::Progress;
+
+use super::{Redis, RedisEvent, Upward};
+use crate::time::{SECONDS, Time};
+use crate::world::World;
+
+/// A connection's way to its executor.
+pub(super) struct Way {
+    /// Another one for each executor.
+    pub(super) id: ClientId,
+    /// `None` while it has no executor.
+    pub(super) node: Option<usize>,
+    /// `None` behind a follower of an earlier release.
+    pub(super) session: Option<Session>,
+    pub(super) settled: Option<Progress>,
+    /// From the present executor.
+    pub(super) received_bytes: u64,
+    /// When the last thing that it has sent reaches the executor.
+    arrives_at: Time,
+}
+
+impl Way {
+    pub(super) fn send(&mut self, world: &mut World, delay: Time, what: Upward) {
+        let Some(node) = self.node else { return };
+
+        self.arrives_at = self.arrives_at.max(world.now + delay);
+        world.schedule_redis(self.arrives_at, RedisEvent::ToExecutor { node, connection: self.id, what });
+    }
+
+    pub(super) fn send_input(&mut self, world: &mut World, delay: Time, input: Vec<u8>) {
+        if let Some(session) = &mut self.session {
+            session.note_input(&input);
+        }
+        self.send(world, delay, Upward::Input(input));
+    }
+}
+
+impl Redis {
+    pub(super) fn open_way(&mut self, world: &mut World, client: usize, has_session: bool) -> Option<Way> {
+        let id = SessionId { gateway: client as u64, connection: self.last_connection };
+        let session = has_session.then(|| Session::new(id, InputBudget::within(1 << 20)));
+
+        let mut way =
+            Way { id: ClientId::default(), node: None, session, settled: None, received_bytes: 0, arrives_at: 0 };
+        self.attach(world, &mut way).then_some(way)
+    }
+
+    /// Chooses any executor, which may be that of an epoch that is over. Returns whether there is one.
+    pub(super) fn attach(&mut self, world: &mut World, way: &mut Way) -> bool {
+        let mut open = Vec::from_iter(self.gateways.iter_mut().filter(|(_, gateway)| gateway.is_open()));
+        let chosen = self.random.index(open.len());
+        let Some((node, gateway)) = open.get_mut(chosen) else { return false };
+
+        self.last_connection += 1;
+        way.id = ClientId(self.last_connection);
+        way.node = Some(**node);
+        way.settled = gateway.accept(way.id);
+        way.received_bytes = 0;
+        way.arrives_at = 0;
+
+        let (ticket, input) = way.session.as_ref().map(|session| session.attach(self.last_connection)).unzip();
+        way.send(world, self.delay(), Upward::Opened(ticket));
+        way.send(world, self.delay(), Upward::Input(input.unwrap_or_default().into()));
+        true
+    }
+
+    /// Returns whether the connection can go on. What it has sent may arrive even after it has.
+    pub(super) fn detach(&mut self, world: &mut World, way: &mut Way) -> bool {
+        let can_go_on = way.session.as_mut().is_some_and(|session| session.detach(way.settled).is_ok());
+
+        if can_go_on {
+            way.send(world, self.random.below(SECONDS / 4), Upward::Lost);
+            way.node = None;
+            world.schedule_redis(world.now + self.delay(), RedisEvent::Resume { connection: way.id });
+        }
+        can_go_on
+    }
+}
