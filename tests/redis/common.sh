@@ -8,7 +8,7 @@ source "$SCRIPTS/../etcd/common.sh"
 export PYTHONPATH=$SCRIPTS/programs PYTHONDONTWRITEBYTECODE=1 PYTHONUNBUFFERED=1
 
 # need_redis: the one on the PATH, so that any version can be tried; otherwise conda-forge's.
-need_redis() { command -v redis-server > /dev/null || from_conda redis-server=7.2.11; }
+need_redis() { command -v redis-server > /dev/null || from_conda redis-server=7.4.7; }
 
 # Unpacks the libraries, which are plain Ruby.
 debian_create() (

@@ -12,7 +12,7 @@ const SHOWN_CHARACTERS = 160;
 /** By the type of a key, or by the part of a stream. @type {Record<string, string[]>} */
 const COLUMNS = {
   list: ['Index', 'Element'],
-  hash: ['Field', 'Value'],
+  hash: ['Field', 'Value', 'Expires'],
   set: ['Member'],
   zset: ['Score', 'Member'],
   stream: ['ID', 'Fields'],
@@ -43,13 +43,16 @@ export class Table {
     if (contents !== this.#drawn) this.#drawRows(contents, part);
     const nodeTimeMs = Date.now() + contents.clockLeadMs;
     for (const time of element('rows').querySelectorAll('time')) {
-      setText(time, `${duration(nodeTimeMs - Number(time.dataset.ms))} ago`);
+      const ageMs = nodeTimeMs - Number(time.dataset.ms);
+      const isAhead = contents.type === 'hash' && ageMs < 0;
+      setText(time, isAhead ? `in ${duration(-ageMs)}` : `${duration(ageMs)} ago`);
     }
   }
 
   /** @param {Contents} contents @param {Part} part */
   #drawRows(contents, part) {
-    const columns = COLUMNS[part.name === 'elements' ? contents.type : part.name];
+    // A hash has its last column only if a field expires.
+    const columns = COLUMNS[part.name === 'elements' ? contents.type : part.name].slice(0, contents.rows[0]?.length);
     element('columns').replaceChildren(...columns.map((name) => make('th', 'soft', name)));
     element('table').classList.toggle('groups', part.name === 'groups');
     const rows = new Map();

@@ -24,7 +24,9 @@ pub(crate) use self::slow_log::SlowEntry;
 use self::slow_log::SlowLog;
 use crate::command::Table;
 use crate::dependency::Dependency;
-use crate::reports::{AuditRecord, Auditing, Finished, Outcome, Report, Reporting, RequestKind, Verdict};
+use crate::reports::{
+    AuditRecord, Auditing, Finished, Outcome, Report, Reporting, RequestKind, UnknownCommand, Verdict,
+};
 
 #[derive(Debug, Default)]
 pub(crate) struct Activity {
@@ -94,6 +96,12 @@ impl Activity {
 
     pub(crate) fn take_report(&mut self) -> Option<Report> {
         self.report.as_mut().filter(|report| **report != Report::default()).map(std::mem::take)
+    }
+
+    pub(crate) fn report_unknown(&mut self, command: UnknownCommand) {
+        if let Some(report) = &mut self.report {
+            report.unknown.push(command);
+        }
     }
 
     /// The open ledger for requests with this dependency.

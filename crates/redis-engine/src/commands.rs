@@ -9,6 +9,7 @@ mod connection;
 mod diagnostics;
 mod expiry;
 mod hashes;
+mod hashes_expiry;
 mod hyperloglog;
 mod info;
 mod introspection;
@@ -51,6 +52,7 @@ const FAMILIES: &[&[Command]] = &[
     diagnostics::COMMANDS,
     expiry::COMMANDS,
     hashes::COMMANDS,
+    hashes_expiry::COMMANDS,
     hyperloglog::COMMANDS,
     info::COMMANDS,
     introspection::COMMANDS,

@@ -8,6 +8,7 @@
 //! | `keys` | finding, storing, deleting and copying whole keys |
 //! | `strings`, `stored_string` | writing and reading strings, of which long ones lie in chunks |
 //! | `collection` | the elements of a collection, on which `types` builds |
+//! | `fields`, `field_expiry` | the deadlines of hash fields, and what happens when they pass |
 //! | `keyspace` | whole databases: scans, expiry in the background, flushing |
 //! | `last_writes` | which uncommitted writes a request has seen |
 //! | `replies` | replies that may be large |
@@ -18,6 +19,8 @@ mod core;
 mod cursors;
 mod effects;
 mod events;
+mod field_expiry;
+mod fields;
 mod keys;
 mod keyspace;
 mod last_writes;

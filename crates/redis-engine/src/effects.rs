@@ -68,7 +68,7 @@ impl Server {
                         ready.push(key);
                     }
                 }
-                Effect::Expired(key) => {
+                Effect::Expired(key) | Effect::FieldsExpired(key, _) => {
                     self.watches.note_expired(&key);
                     ready.extend(Some(key).filter(|key| self.waiters.is_awaited(key)));
                 }

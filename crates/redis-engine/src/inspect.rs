@@ -67,6 +67,8 @@ impl Inspector {
     pub fn new(draft: Draft, grants: Vec<Grant>, now: Duration) -> Self {
         let mut db = Db::new(draft, TimeLimit::new(Rc::new(StoppedClock(now))), 0);
         db.now_ms = i64::try_from(now.as_millis()).unwrap_or(i64::MAX);
+        // With this, a lookup deletes no expired fields from the copy. That could delete their hash, and move the ranks.
+        db.is_disk_full = true;
         Self { db, grants }
     }
 
@@ -110,8 +112,7 @@ impl Database<'_> {
         })
     }
 
-    /// Every read of a key starts here. The other lookups of [`Db`] would delete an expired key from the copy, which moves the
-    /// ranks. They cannot fail for a key of the type that this returns.
+    /// Every read of a key starts here. The other lookups of [`Db`] cannot fail for a key of the type that this returns.
     fn kind_of(&self, key: &[u8]) -> Option<Kind> {
         let rank = self.db.keys_with(key).start;
         let may_read = self.readable.count(rank..rank + 1) == 1;

@@ -1,4 +1,4 @@
-//! Executes the commands of Redis 7.2 on the replicated map, without I/O.
+//! Executes the commands of Redis 7.4 on the replicated map, without I/O.
 //!
 //! ```
 //! let mut bench = redis_engine::Bench::default();
@@ -79,7 +79,8 @@ pub use executor::{Actions, Executor, Statistics};
 pub use limits::WINDOW_BYTES;
 #[doc(hidden)]
 pub use reports::{
-    AuditRecord, Auditing, Finished, Outcome, Report, Reporting, RequestKind, SlowRequest, Usage, Verdict,
+    AuditRecord, Auditing, Finished, Outcome, Report, Reporting, RequestKind, SlowRequest, UnknownCommand, Usage,
+    Verdict,
 };
 pub use server::Login;
 #[doc(hidden)]

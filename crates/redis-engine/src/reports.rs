@@ -35,6 +35,17 @@ pub struct Report {
     pub slow: Vec<SlowRequest>,
     /// In the order of execution.
     pub audit: Vec<AuditRecord>,
+    /// The unknown commands that were not reported lately. There are few enough to log each.
+    pub unknown: Vec<UnknownCommand>,
+}
+
+/// A command that a client has sent, and that the executor lacks.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UnknownCommand {
+    /// The beginning of its name in lower case, such as `geoadd` or `client|pause`. It may have any bytes.
+    pub name: Vec<u8>,
+    /// The address of the client.
+    pub address: SocketAddr,
 }
 
 /// Requests of one batch that have ended alike.

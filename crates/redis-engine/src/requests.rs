@@ -83,7 +83,7 @@ impl Server {
         }
         self.begin_own_work();
         let (standing, now_ms) = (self.act_for(id), self.db.now_ms);
-        let found = self.table.find(&request);
+        let found = self.table.find(&request).inspect_err(|_| self.report_unknown(&request));
         let client = self.client();
         (client.active_at_ms, client.last_command) = (now_ms, found.as_ref().map_or("NULL", |command| command.name));
         client.has_new_usage = true;
@@ -130,6 +130,7 @@ impl Server {
             return Err(Error::fixed("NOAUTH Authentication required."));
         }
         self.check_rights(command, request)?;
+        self.check_level(command)?;
         self.check_room(command)?;
         self.check_monitor(command)?;
         if self.db.protocol == Protocol::Resp2 && !command.is(SUBSCRIBER) && self.channels.is_subscriber(self.sender) {

@@ -10,6 +10,7 @@ mod profiles;
 mod repetition;
 mod shortage;
 mod signing;
+mod unknown_commands;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
@@ -17,17 +18,18 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use redis_resp::Reply;
-use redis_script::Interpreter;
+use redis_script::{Interpreter, Version};
 use redis_state::Draft;
 
 use self::invalidation::Caches;
 use self::monitoring::{Moment, Monitors};
 pub(crate) use self::profiles::Profile;
+use self::unknown_commands::ReportedNames;
 use crate::activity::Activity;
 use crate::args::Args;
 use crate::clients::{Channels, Client, Clients, Close, Postponed, Waiters, Watches};
 use crate::closures::{Closures, Reason};
-use crate::command::{self, ADMIN, GROW, QUIET, READ, Run, SOURCES, Table, WRITE};
+use crate::command::{self, ADMIN, FIELD_EXPIRY, GROW, QUIET, READ, Run, SOURCES, Table, WRITE};
 use crate::counters::Counters;
 use crate::db::{Db, Effect};
 use crate::dependency::Dependency;
@@ -42,9 +44,6 @@ use crate::time_limit::TimeLimit;
 use crate::topology::Topology;
 
 pub(crate) type Command = command::Command<Server>;
-
-/// The version whose commands and replies these are. Libraries choose features by it.
-const REDIS_VERSION: &str = "7.2.4";
 
 #[derive(Debug)]
 pub(crate) struct Server {
@@ -86,6 +85,7 @@ pub(crate) struct Server {
     pub(crate) waiters: Waiters,
     pub(crate) receipts: Receipts,
     pub(crate) sources: Sources,
+    pub(crate) unknown_names: ReportedNames,
     /// `None` before the first script, and while one runs.
     pub(crate) interpreter: Option<Interpreter>,
     /// Set by a command whose password must be verified first.
@@ -165,6 +165,7 @@ impl Server {
             mode: Mode::default(),
             table,
             sources: Sources::new(&db),
+            unknown_names: ReportedNames::default(),
             counters: Counters { started_at: clock.monotonic(), ..Counters::default() },
             activity: Activity::default(),
             clock,
@@ -225,7 +226,16 @@ impl Server {
     }
 
     pub(crate) fn version(&self) -> &str {
-        self.appearance.version.as_deref().unwrap_or(REDIS_VERSION)
+        self.appearance.version.as_deref().unwrap_or(self.true_version().text())
+    }
+
+    /// The version whose commands work at the present feature level. Libraries choose features by it.
+    pub(crate) fn true_version(&self) -> Version {
+        if self.db.draft.allows_field_expiry() { Version::Redis74 } else { Version::Redis72 }
+    }
+
+    pub(crate) fn check_level(&self, command: &Command) -> Result<()> {
+        if command.is(FIELD_EXPIRY) { self.db.check_field_expiry_level() } else { Ok(()) }
     }
 
     pub(crate) fn max_clients(&self) -> Option<usize> {
@@ -329,6 +339,7 @@ impl Server {
                 }
                 Effect::Changed(_)
                 | Effect::Expired(_)
+                | Effect::FieldsExpired(..)
                 | Effect::Flushed(_)
                 | Effect::Woken(_)
                 | Effect::Missed(_)

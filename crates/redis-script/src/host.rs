@@ -1,5 +1,7 @@
 //! What a script needs from the server that runs it, and how much it may use.
 
+use std::time::Duration;
+
 use bytes::Bytes;
 use redis_resp::{Protocol, Reply};
 
@@ -25,6 +27,40 @@ pub trait Host {
     /// Whether the time or the size of the transaction is used up. It is asked regularly, also during loops and slow
     /// patterns, and after each call.
     fn is_exhausted(&mut self) -> bool;
+
+    /// The time since any fixed moment, for `os.clock`.
+    #[doc(hidden)]
+    fn clock(&mut self) -> Duration {
+        Duration::ZERO
+    }
+}
+
+/// The version of Redis whose commands the host has.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Version {
+    /// Without the expiry of hash fields.
+    #[default]
+    Redis72,
+    /// With it.
+    Redis74,
+}
+
+impl Version {
+    /// As `INFO` and `redis.REDIS_VERSION` state it.
+    #[must_use]
+    pub const fn text(self) -> &'static str {
+        match self {
+            Self::Redis72 => "7.2.4",
+            Self::Redis74 => "7.4.0",
+        }
+    }
+
+    pub(crate) const fn number(self) -> u32 {
+        match self {
+            Self::Redis72 => 0x07_02_04,
+            Self::Redis74 => 0x07_04_00,
+        }
+    }
 }
 
 /// The budget that a script has used up.

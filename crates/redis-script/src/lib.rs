@@ -1,4 +1,4 @@
-//! Lua 5.1 as Redis 7.2 runs it for `EVAL`, with budgets. This crate is a part of raftd.
+//! Lua 5.1 as Redis 7.4 runs it for `EVAL`, with budgets. This crate is a part of raftd.
 //!
 //! ```
 //! use redis_script::{Digest, Interpreter};
@@ -36,6 +36,8 @@ mod values;
 mod vm;
 
 pub use digest::Digest;
+#[doc(hidden)]
+pub use host::Version;
 pub use host::{Exhausted, Host, MAX_INSTRUCTIONS, MAX_MEMORY_BYTES};
 pub use interpreter::{Interpreter, Invocation, STACK_BYTES};
 pub use shebang::Flags;

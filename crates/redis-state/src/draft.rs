@@ -101,6 +101,13 @@ impl Draft {
         self.changes.len() >= MAX_PART_BYTES / 2 || self.effort >= MAX_PART_EFFORT / 2 || !self.cuts.is_empty()
     }
 
+    /// Whether the feature level allows deadlines of hash fields.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn allows_field_expiry(&self) -> bool {
+        self.level.allows_field_expiry()
+    }
+
     /// Marks the map as one with the second version of the layouts, if the feature level allows that. Returns whether it does.
     #[doc(hidden)]
     pub fn try_use_second_layouts(&mut self) -> bool {

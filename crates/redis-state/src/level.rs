@@ -40,4 +40,8 @@ impl Level {
     pub(crate) fn allows_large_values(&self) -> bool {
         self.0.load(Ordering::Relaxed) >= LARGE_VALUES_LEVEL
     }
+
+    pub(crate) fn allows_field_expiry(&self) -> bool {
+        self.0.load(Ordering::Relaxed) >= FIELD_EXPIRY_LEVEL
+    }
 }

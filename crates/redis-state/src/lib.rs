@@ -20,7 +20,7 @@
 //! | `level` | what a writer may do at which feature level |
 //! | `notes` | what a writer leaves for its successor, so that connections outlive it |
 //! | `snapshot` | the bytes in a snapshot |
-//! | `layout` | how the executor stores databases in the map; applying an entry does not depend on it |
+//! | `layout`, `field_deadlines` | how the executor stores databases in the map; applying an entry does not depend on it |
 //! | `usage`, `names`, `elements` | for tools: the number and the sizes of keys, the keys that an entry changes, and what a collection holds |
 //! | `tree` | the map: a B+ tree that counts, and whose clones share their memory |
 
@@ -30,6 +30,8 @@ mod draft;
 pub mod elements;
 mod encoding;
 mod entry;
+#[doc(hidden)]
+pub mod field_deadlines;
 #[doc(hidden)]
 pub mod layout;
 mod level;

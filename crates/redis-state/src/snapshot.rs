@@ -6,15 +6,29 @@ use bytes::Bytes;
 
 use crate::encoding::{put_bytes, put_number, take_bytes, take_number, take_size};
 use crate::entry::Progress;
+use crate::field_deadlines;
 use crate::layout::Region;
 use crate::level::SECOND_LAYOUTS_KEY;
 use crate::state::{State, Unfinished};
 use crate::tree::{Garbage, Sums, Tree};
 use crate::usage::Summary;
 
-/// The versions have the same blocks. The second only keeps a release from opening a map whose layouts it would misread.
+/// The versions have the same blocks. A later one only keeps a release from opening a map whose layouts it would misread.
 const FIRST_VERSION: u8 = 1;
-const VERSION: u8 = 2;
+const SECOND_VERSION: u8 = 2;
+const VERSION: u8 = 3;
+
+/// The lowest version whose readers understand all of the map.
+fn version_for(state: &State) -> u8 {
+    let has_second_layouts = state.tree.get(SECOND_LAYOUTS_KEY).is_some();
+    if field_deadlines::exist_in(&state.tree) {
+        VERSION
+    } else if has_second_layouts {
+        SECOND_VERSION
+    } else {
+        FIRST_VERSION
+    }
+}
 
 /// A snapshot that is being written.
 #[derive(Debug)]
@@ -32,8 +46,7 @@ impl Snapshot {
     pub fn of(state: &State) -> Self {
         let parts = state.unfinished.as_ref().map(|unfinished| unfinished.parts.clone()).unwrap_or_default();
         let head = (state.progress.epoch > 0).then(|| {
-            let has_second_layouts = state.tree.get(SECOND_LAYOUTS_KEY).is_some();
-            let mut head = vec![if has_second_layouts { VERSION } else { FIRST_VERSION }];
+            let mut head = vec![version_for(state)];
             for number in [state.progress.epoch, state.progress.parts, state.tree.len() as u64, parts.len() as u64] {
                 put_number(number, &mut head);
             }

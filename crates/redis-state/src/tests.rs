@@ -299,7 +299,7 @@ fn a_snapshot_with_a_wrong_pair_or_without_a_block_is_refused() {
     let good = blocks(&state, 1);
     assert!(restore(Restoring::checking(), &good).is_ok());
     let edits: [fn(&mut Vec<Vec<u8>>); 6] = [
-        |blocks| blocks[0][0] = 3,
+        |blocks| blocks[0][0] = 4,
         |blocks| blocks[0].truncate(9),
         |blocks| *blocks[1].last_mut().unwrap() ^= 1,
         |blocks| blocks.swap(1, 2),

@@ -5,7 +5,8 @@
 use std::fmt;
 
 use crate::entry::Progress;
-use crate::layout::{DATABASES, Head, Region, full_name};
+use crate::field_deadlines::FieldDeadlines;
+use crate::layout::{DATABASES, Head, Kind, Region, full_name};
 use crate::state::State;
 use crate::tree::{PAIR_OVERHEAD_BYTES, Tree};
 
@@ -121,6 +122,9 @@ impl Tree {
         }
         let Some(number) = head.number else { return (size_bytes, 1) };
         size_bytes += self.size_bytes_of(self.ranks_with(&number.key(database, &[])));
+        if head.kind == Kind::Hash {
+            size_bytes += FieldDeadlines { database, number }.size_bytes(self);
+        }
         (size_bytes, COLLECTION_EFFORT)
     }
 }

@@ -39,7 +39,7 @@ pub(super) fn fill_with_every_type(cluster: &Cluster) {
         "SET text a PXAT 99000000000123; PEXPIREAT list 99000000000456; XGROUP CREATE empty waiting $ MKSTREAM;
         XADD stream 1-1 a 1; XADD stream 2-1 b 2; XADD stream 3-1 c 3; XGROUP CREATE stream group 0;
         XREADGROUP GROUP group ada COUNT 2 STREAMS stream >; XGROUP CREATECONSUMER stream group bob; XDEL stream 1-1 3-1;
-        SELECT 15; SET text b",
+        HPEXPIREAT hash 9900000000789 FIELDS 2 1 999; SELECT 15; SET text b",
     );
 }
 
@@ -47,7 +47,7 @@ pub(super) fn fill_with_every_type(cluster: &Cluster) {
 pub(super) const READS: &str =
     "GET text; PEXPIRETIME text; PEXPIRETIME list; LRANGE list 0 -1; HGETALL hash; SMEMBERS set;
     ZRANGE sorted 0 -1 WITHSCORES; XINFO GROUPS empty; XINFO GROUPS stream; XINFO STREAM stream;
-    XPENDING stream group; XRANGE stream - +; DBSIZE; SELECT 15; GET text; DBSIZE";
+    HPEXPIRETIME hash FIELDS 3 0 1 999; XPENDING stream group; XRANGE stream - +; DBSIZE; SELECT 15; GET text; DBSIZE";
 
 #[test]
 fn every_type_is_copied_with_its_deadline_and_only_into_empty_databases() {

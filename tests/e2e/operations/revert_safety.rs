@@ -7,6 +7,7 @@ use std::process::Stdio;
 use raftd_tests::archive::{Archive, field};
 use raftd_tests::shorthand::{done, text};
 use raftd_tests::{Answer, Cluster, Ctl, Redis};
+use redis_resp::Reply;
 
 use super::import_redis::{READS, fill_with_every_type, redis};
 
@@ -88,6 +89,23 @@ fn only_what_the_named_entry_has_removed_comes_back_and_only_once() {
     assert!(ctl.run(&Vec::from_iter(format!("export {of_store}").split(' '))).stderr.contains("it is an undo file"));
     done(&ctl, "set harmless 1");
     archive.refuses(&format!("extract --removed-by {} no", archive.wait_for(&cluster)), 2, "has removed nothing");
+}
+
+#[test]
+fn hash_fields_come_back_with_their_deadlines_and_present_ones_keep_theirs() {
+    let cluster = Cluster::start(1);
+    let archive = Archive::of(&cluster);
+    let _archiver = archive.start("--interval 50ms");
+    archive.wait_for(&cluster);
+    redis(&cluster, "HSET h a 1 b 2 c 3 d 4; HPEXPIREAT h 9900000000000 FIELDS 3 a b c");
+    // A few fields alone do not make the archive list an entry as a deletion.
+    redis(&cluster, "MULTI; HDEL h b c d; SET other 1; DEL other; EXEC");
+    let undo = extract_last(&cluster, &archive);
+    redis(&cluster, "HSET h c new");
+
+    revert(&cluster.ctl(), &undo, "--all --merge left", 0);
+    let expected = [Reply::array(["1", "2", "new", "4"]), Reply::array([9_900_000_000_000_i64, -1, -1])];
+    assert_eq!(redis(&cluster, "HVALS h; HPEXPIRETIME h FIELDS 3 b c d"), expected);
 }
 
 #[test]

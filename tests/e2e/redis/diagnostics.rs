@@ -26,3 +26,10 @@ fn a_follower_shows_the_commands_and_the_slow_requests_of_all_nodes() {
         assert!(entries.contains(&format!("EVAL {LONG_SCRIPT} 0 {address}")), "{entries}");
     }
 }
+
+#[test]
+fn an_unknown_command_is_logged_by_its_escaped_name() {
+    let mut cluster = Cluster::start(1);
+    Redis::ready(&cluster.address(1)).ask("GEO\x1b[2J argument");
+    cluster.node(1).wait_for_log(r#"has sent the unknown command "geo\x1b[2j""#);
+}

@@ -26,6 +26,8 @@ const EVERY_TYPE: &str = "
     end
     redis.call('XGROUP', 'CREATE', 'stream', 'group', 0)
     redis.call('XREADGROUP', 'GROUP', 'group', 'worker', 'COUNT', 1200, 'STREAMS', 'stream', '>')
+    -- Both servers refuse this alike if they are older than 7.4.
+    redis.pcall('HPEXPIREAT', 'hash', 9900000000123, 'FIELDS', 1, 'value:7')
     redis.call('XDEL', 'stream', 5)
     redis.call('SELECT', 15)
     return redis.call('PFADD', 'sparse', 'a', 'b')";
@@ -97,7 +99,13 @@ fn every_type_goes_in_and_out_again_and_counters_go_on() {
     }
 
     assert_eq!(done(&ctl, &format!("export redis redis://{}", new.address))["keys"], checked["keys"]);
-    for request in ["DEBUG DIGEST", "PEXPIRETIME string:9", "XINFO GROUPS stream", "XPENDING stream group"] {
+    for request in [
+        "DEBUG DIGEST",
+        "PEXPIRETIME string:9",
+        "HPEXPIRETIME hash FIELDS 2 value:7 value:8",
+        "XINFO GROUPS stream",
+        "XPENDING stream group",
+    ] {
         assert_eq!(new.client.ask(request), old.client.ask(request), "{request}");
     }
 }

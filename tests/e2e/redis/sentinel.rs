@@ -111,10 +111,10 @@ fn a_setting_leaves_the_command_to_the_sentinel() {
 
 #[test]
 fn followers_are_offered_as_replicas_and_report_the_role_and_version_that_are_set() {
-    let cluster = start(&["--redis-replica-role", "--redis-version", "7.4.0"]);
+    let cluster = start(&["--redis-replica-role", "--redis-version", "7.0.5"]);
     let mut master = Redis::ready(&cluster.address(cluster.leader() + DEDICATED));
     assert_eq!(master.ask("SET color green"), "OK");
-    assert!(master.ask("HELLO").contains("version 7.4.0") && master.ask("INFO").contains("role:master"));
+    assert!(master.ask("HELLO").contains("version 7.0.5") && master.ask("INFO").contains("role:master"));
     for address in until(|| listed_at(&cluster.address(1 + SENTINEL), "replicas"), |replicas| replicas.len() == 2) {
         let mut replica = Redis::ready(&address);
         assert!(replica.ask("INFO").contains("role:slave") && replica.ask("ROLE").starts_with("slave"));

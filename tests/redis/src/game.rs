@@ -169,6 +169,7 @@ impl Game<'_, '_> {
         match &*keyword(command, 0) {
             "scan" => self.compare_scans(index, command, 1, 1),
             "sscan" => self.compare_scans(index, command, 2, 1),
+            "hscan" if has_keyword(command, "novalues") => self.compare_scans(index, command, 2, 1),
             "hscan" | "zscan" => self.compare_scans(index, command, 2, 2),
             "randomkey" => self.check_sample(index, command, ours, &words("keys *")),
             "srandmember" => self.check_sample(index, command, ours, &about_key("smembers", "")),
@@ -249,7 +250,12 @@ impl Game<'_, '_> {
                     b"zset" => about_key("zrange", "0 -1 withscores"),
                     _ => about_key("xinfo stream", "full count 0"),
                 };
-                self.send(0, &whole)?;
+                let [_, contents] = self.send(0, &whole)?;
+                if kind.line == b"hash" {
+                    let fields = Vec::from_iter(contents.strings().into_iter().step_by(2));
+                    let count = words(&fields.len().to_string());
+                    self.send(0, &[about_key("hpexpiretime", "fields"), count, fields].concat())?;
+                }
             }
         }
         Ok(())

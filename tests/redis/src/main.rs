@@ -1,4 +1,4 @@
-//! redis-engine beside a real Redis 7.2: the same random requests to both, and the same replies, messages and data.
+//! redis-engine beside a real Redis 7.4: the same random requests to both, and the same replies, messages and data.
 //!
 //! | file | what |
 //! |---|---|

@@ -126,6 +126,9 @@ const SESSIONS: &[&str] = &[
     "RPUSH l \"a\\x00b\" a \"a\\x00a\"\r\nSORT l ALPHA\r\nSORT l ALPHA DESC\r\nSORT l ALPHA STORE m\r\nLRANGE m 0 -1\r\n",
     "READONLY\r\nREADWRITE\r\nASKING\r\nCLUSTER\r\nCLUSTER x\r\nCLUSTER SLOTS x\r\nMULTI\r\nCLUSTER INFO\r\nEXEC\r\n",
     "CONFIG SET hll-sparse-max-bytes 24\r\nPFADD p a b\r\nGET p\r\nPFADD p c\r\nGET p\r\nCONFIG SET hll-sparse-max-bytes 3000\r\n",
+    "CLIENT KILL MAXAGE 0\r\nCLIENT KILL MAXAGE x\r\nCLIENT KILL MAXAGE 9\r\nSCAN 0 NOVALUES\r\n",
+    "HSET h a 1\r\nHPEXPIREAT h 70368744177663 FIELDS 1 a\r\nHPEXPIREAT h 70368744177664 FIELDS 1 a\r\nINFO keyspace\r\n",
+    "EVAL \"return {type(os.clock()), next(os), next(os, 'clock')}\" 0\r\nEVAL \"os.clock = 1\" 0\r\n",
     "WAITAOF 2 0 0\r\nWAITAOF 0 -1 0\r\n",
     "BLPOP nothing 0\r\nPING\r\n",
 ];
@@ -300,7 +303,8 @@ fn commands_are_counted_as_in_redis() {
     let counts = twins.ask_each(0, |ask| {
         let text = String::from_utf8(ask(&words("info commandstats"))?.string)?;
         // The test drives Redis with these on a connection of its own.
-        let is_own = |line: &&str| ["ping", "scan", "select"].iter().any(|name| line.contains(&format!("_{name}:")));
+        let is_own =
+            |line: &&str| ["eval_ro", "ping", "scan", "select"].iter().any(|name| line.contains(&format!("_{name}:")));
         let without_times =
             |line: &str| line.split(',').filter(|field| !field.starts_with("usec")).collect::<Vec<_>>().join(",");
         Ok(text.lines().filter(|line| !is_own(line)).map(without_times).collect::<BTreeSet<_>>())
@@ -311,8 +315,11 @@ fn commands_are_counted_as_in_redis() {
 
 /// The hits, misses and errors that each server has counted.
 fn statistics(twins: &mut Twins<'_>) -> [Vec<String>; 2] {
-    let is_count =
-        |line: &&[u8]| ["keyspace_", "total_error", "errorstat_"].iter().any(|name| line.starts_with(name.as_bytes()));
+    let is_count = |line: &&[u8]| {
+        ["keyspace_", "expired_subkeys", "total_error", "errorstat_"]
+            .iter()
+            .any(|name| line.starts_with(name.as_bytes()))
+    };
     let counts = twins.ask_each(1, |ask| {
         let text = ask(&words("info stats errorstats"))?.string;
         Ok(text.split(|byte| *byte == b'\n').filter(is_count).map(|line| line.escape_ascii().to_string()).collect())

@@ -1,4 +1,4 @@
-//! A real Redis 7.2, on a Unix socket in a temporary folder.
+//! A real Redis 7.4, on a Unix socket in a temporary folder.
 //!
 //! Its wall clock is replaced by a file (`clock.c`). So deadlines, timeouts, idle times and the IDs of streams can be compared
 //! exactly, and a seed repeats however busy the machine is.
@@ -16,6 +16,7 @@ use anyhow::{Context, Result, bail, ensure};
 use raftd_local::Process;
 use tempfile::TempDir;
 
+use crate::frame::Frame;
 use crate::side::{CLOSED, CONNECTIONS, DATABASES, Event, START_MS, Side};
 
 pub(crate) const PROGRAM: &str = "redis-server";
@@ -48,7 +49,7 @@ const SETTINGS: [(&str, &str); 10] = [
 pub(crate) fn check_version() -> Result<()> {
     let output = Command::new(PROGRAM).arg("--version").output().context("redis-server is not on the path")?;
     let version = String::from_utf8_lossy(&output.stdout);
-    ensure!(version.starts_with("Redis server v=7.2."), "Redis 7.2 is needed, but the path has {}", version.trim());
+    ensure!(version.starts_with("Redis server v=7.4."), "Redis 7.4 is needed, but the path has {}", version.trim());
     Ok(())
 }
 
@@ -91,15 +92,33 @@ impl Theirs {
 
     /// Runs commands, one a line, and ignores their replies unless one is an error.
     fn command(&mut self, lines: &str) -> Result<()> {
+        self.ask(lines).map(drop)
+    }
+
+    fn ask(&mut self, lines: &str) -> Result<Vec<Frame>> {
         self.control.get_mut().write_all(format!("{lines}\nPING\n").as_bytes())?;
+        let mut replies = Vec::new();
         loop {
             let mut line = Vec::new();
             ensure!(self.control.read_until(b'\n', &mut line).context("Redis hangs")? > 0, "Redis has ended");
             if line == b"+PONG\r\n" {
-                return Ok(());
+                return Frame::parse_all(&replies).context("Redis does not send RESP");
             }
             ensure!(!line.starts_with(b"-ERR "), "{lines}: {}", line.escape_ascii());
+            replies.extend(line);
         }
+    }
+
+    /// Does at a known moment what Redis would do in the background.
+    fn expire(&mut self) -> Result<()> {
+        // The waits that have timed out end first. A jump of the clock leaves that order open.
+        self.settle()?;
+
+        // A scan deletes the expired keys that it meets, and picking a field deletes all expired ones of that hash.
+        let script = "for _, hash in ipairs(redis.call('SCAN', 0, 'COUNT', 99999, 'TYPE', 'hash')[2]) do \
+                      redis.call('HRANDFIELD', hash) end";
+        let sweeps = (0..DATABASES).map(|database| format!("SELECT {database}\nEVAL_RO \"{script}\" 0\n"));
+        self.command(&sweeps.collect::<String>())
     }
 
     /// Gives Redis time to read each piece of a long request, so that [`Self::settle`] holds for the last.
@@ -110,7 +129,24 @@ impl Theirs {
             }
             self.connections.get(index).context("no such connection")?.write_all(piece)?;
         }
+
+        if bytes.windows(5).any(|word| word.eq_ignore_ascii_case(b"flush")) {
+            self.await_flushes()?;
+        }
         Ok(())
+    }
+
+    /// Redis blocks the client of a flush until another thread has freed the memory.
+    fn await_flushes(&mut self) -> Result<()> {
+        let is_blocked = |field: &str| field.starts_with("flags=") && field.contains('b');
+        let is_flushing = |client: &str| client.contains(" cmd=flush") && client.split(' ').any(is_blocked);
+        loop {
+            self.settle()?;
+            let clients = self.ask("CLIENT LIST")?.pop().context("Redis lists no clients")?;
+            if !String::from_utf8_lossy(&clients.string).lines().any(is_flushing) {
+                return Ok(());
+            }
+        }
     }
 
     /// Redis reads all connections in one turn of its loop, and then writes to all. So what was sent before has run when the
@@ -153,10 +189,7 @@ impl Side for Theirs {
             }
             Event::SetTime(now_ms) => {
                 self.clock.write_all_at(&now_ms.to_ne_bytes(), 0)?;
-                // A scan deletes the expired keys that it meets.
-                let scans =
-                    (0..DATABASES).map(|database| format!("SELECT {database}\nSCAN 0 COUNT 100000 TYPE none\n"));
-                self.command(&scans.collect::<String>())?;
+                self.expire()?;
             }
         }
         let mut received = vec![Vec::new(); CONNECTIONS];

@@ -37,9 +37,10 @@ const KEYWORDS: &str =
     "nx|xx|gt|lt|ch|get|count|limit|withscores|left|match|block|streams|rev|byscore|store|maxlen|~|=|(|[|x";
 
 /// Each name has its usual values, and those that one in twelve takes.
-const POOLS: [(&str, &str, &str); 24] = [
+const POOLS: [(&str, &str, &str); 25] = [
     ("VALUE", "a|b|c|1|2|10|-3|1.5|hello world", "|\0|\u{ff}\r\n|9223372036854775807|-9223372036854775808|007|1e3| 1"),
     ("MEMBER", "a|b|c|d|e|ab|1|2|10|-3", "|\0|a\0|\u{ff}|B|1.5|01"),
+    ("FIELD", "a|b|c|1", "|\0|fields"),
     ("INDEX", "0|0|1|2|3|5|-1|-1|-2|-3|-7|100|-100", INTEGER_EDGES),
     ("COUNT", "0|1|1|2|2|3|5|100", INTEGER_EDGES),
     ("INTEGER", "0|1|-1|2|7|-5|100|127|128|255|-128|1000", INTEGER_EDGES),

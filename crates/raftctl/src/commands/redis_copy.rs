@@ -11,7 +11,7 @@
 //! | `connect`, `link` | how a side is reached; a connection that sends pipelines, and the forms of replies |
 //! | `info`, `head` | what is known of a server, and of a key before it is read |
 //! | `pages` | the reads of each type |
-//! | `piece`, `stream` | what they return, and the commands that write it |
+//! | `piece`, `fields`, `stream` | what they return, and the commands that write it |
 //! | `tally`, `report`, `error` | progress, result and failures |
 
 mod batch;
@@ -22,6 +22,7 @@ mod connect;
 mod copy;
 pub(super) mod endpoint;
 pub(super) mod error;
+pub(super) mod fields;
 pub(super) mod head;
 mod info;
 mod job;

@@ -175,7 +175,7 @@ settings! {
     redis_lease_reads: Option<bool> = "redis-lease-reads", SWITCH, Optional;
     /// Name under which Sentinel's commands report the leader, by default mymaster
     redis_master_name: Option<String> = "redis-master-name", MEMBER_NAME, Optional;
-    /// Version of Redis to report, by default 7.2.4; the leader's value applies
+    /// Version of Redis to report, by default the one whose commands work; the leader's value applies
     redis_version: Option<String> = "redis-version", VERSION, Optional;
     /// Tell the Redis clients of followers that they talk to a replica; the leader's value applies
     redis_replica_role: Option<bool> = "redis-replica-role", SWITCH, Optional;

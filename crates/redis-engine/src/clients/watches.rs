@@ -58,6 +58,18 @@ impl Watches {
         self.outdated.contains(&client) || keys.any(|(key, existed)| *existed && !exists(key))
     }
 
+    pub(crate) fn count_of(&self, client: ClientId) -> usize {
+        self.keys.get(&client).map_or(0, BTreeMap::len)
+    }
+
+    pub(crate) fn client_count(&self) -> usize {
+        self.keys.len()
+    }
+
+    pub(crate) fn key_count(&self) -> usize {
+        self.watchers.len()
+    }
+
     /// The memory for the watches of a client.
     pub(crate) fn size_bytes(&self, client: ClientId) -> usize {
         self.keys.get(&client).into_iter().flatten().map(|(key, _)| key.name.len() + 256).sum()

@@ -95,16 +95,19 @@ fn split(bits: Range<usize>) -> (Range<usize>, Range<usize>, Range<usize>) {
 }
 
 fn bitcount(db: &mut Db, args: &mut Args<'_>) -> Result {
-    let Some(string) = db.string(args.bytes()?)? else { return Ok(Reply::Integer(0)) };
+    let key = args.bytes()?;
     let (first, last) = match args.len() {
         0 => (0, -1),
         2 | 3 => (args.integer()?, args.integer()?),
         _ => return Err(SYNTAX),
     };
+    let unit_bits = unit_bits(args)?;
+
+    let Some(string) = db.string(key)? else { return Ok(Reply::Integer(0)) };
     if last < first && first < 0 {
         return Ok(Reply::Integer(0));
     }
-    let (before, bytes, after) = split(bits_between(string, first, last, unit_bits(args)?));
+    let (before, bytes, after) = split(bits_between(string, first, last, unit_bits));
     let in_bytes: u32 = string.pieces(bytes).map(count_ones).sum();
     let at_ends = before.chain(after).filter(|offset| stored_bit_at(string, *offset)).count();
     Ok((in_bytes as usize + at_ends).into())
@@ -121,13 +124,15 @@ fn bitpos(db: &mut Db, args: &mut Args<'_>) -> Result {
         (key, bit @ (0 | 1)) => (key, bit == 1),
         _ => return Err(Error::fixed("ERR The bit argument must be 1 or 0.")),
     };
-    let Some(string) = db.string(key)? else { return Ok(Reply::Integer(if bit { -1 } else { 0 })) };
     if args.len() > 3 {
         return Err(SYNTAX);
     }
     let (first, last) = (args.optional().map_or(Ok(0), |first| integer(first))?, args.optional());
     let unit_bits = unit_bits(args)?;
-    let bits = bits_between(string, first, last.map_or(Ok(-1), |last| integer(last))?, unit_bits);
+    let last = last.map(|last| integer(last)).transpose()?;
+
+    let Some(string) = db.string(key)? else { return Ok(Reply::Integer(if bit { -1 } else { 0 })) };
+    let bits = bits_between(string, first, last.unwrap_or(-1), unit_bits);
     let (before, bytes, _) = split(bits.clone());
     let without_bit = if bit { 0 } else { u8::MAX };
     let skipped_bytes = string.pieces(bytes).flatten().take_while(|byte| **byte == without_bit).count();

@@ -98,6 +98,7 @@ fn line(server: &Server, id: ClientId, client: &Client) -> String {
     let flags = if flags.is_empty() { "N" } else { &flags };
     let (multi, multi_mem) =
         transaction.as_ref().map_or((-1, 0), |queued| (queued.requests.len() as i64, queued.size_bytes));
+    let watch = server.watches.count_of(id);
     let qbuf = client.incoming.undecoded_bytes();
     let argv_mem = client.incoming.argument_bytes();
     let omem = client.outgoing.unread_bytes();
@@ -107,8 +108,8 @@ fn line(server: &Server, id: ClientId, client: &Client) -> String {
     // The fields that mean nothing here are present, because libraries convert them to numbers.
     format!(
         "id={id} addr={addr} laddr={laddr} fd=-1 name={name} age={age} idle={idle} flags={flags} db={database} sub={sub} \
-         psub={psub} ssub={ssub} multi={multi} qbuf={qbuf} qbuf-free=0 argv-mem={argv_mem} multi-mem={multi_mem} rbs=0 rbp=0 \
-         obl=0 oll=0 omem={omem} tot-mem={total} events=r cmd={last_command} user={user} redir={redir} resp={resp} \
+         psub={psub} ssub={ssub} multi={multi} watch={watch} qbuf={qbuf} qbuf-free=0 argv-mem={argv_mem} multi-mem={multi_mem} \
+         rbs=0 rbp=0 obl=0 oll=0 omem={omem} tot-mem={total} events=r cmd={last_command} user={user} redir={redir} resp={resp} \
          lib-name={library_name} lib-ver={library_version}\n"
     )
 }
@@ -153,6 +154,13 @@ fn kill(server: &mut Server, args: &mut Args<'_>) -> Result {
             "type" => {
                 let wanted = client_type(&mut args.clone())?;
                 victims.retain(|(id, _)| wanted == Some(server.channels.is_subscriber(*id)));
+            }
+            "maxage" => {
+                let seconds = args.clone().integer_or("ERR maxage is not an integer or out of range")?;
+                if seconds <= 0 {
+                    return Err(Error::fixed("ERR maxage should be greater than 0"));
+                }
+                victims.retain(|(_, client)| (server.db.now_ms - client.connected_at_ms) / 1_000 >= seconds);
             }
             "addr" => victims.retain(|(_, client)| has_address(client, value)),
             "laddr" => victims.retain(|_| server.cluster.address == *value),

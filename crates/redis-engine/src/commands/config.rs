@@ -210,5 +210,6 @@ fn resetstat(server: &mut Server, _: &mut Args<'_>) -> Result {
     let refused_before = server.refused_connections();
     server.counters = Counters { started_at, refused_before, cleared, ..Counters::default() };
     (server.db.expired_keys, server.db.hits, server.db.misses) = (0, 0, 0);
+    server.db.expired_fields = 0;
     Ok(Reply::OK)
 }

@@ -42,6 +42,11 @@ impl Time {
     pub(super) fn deadline_ms(self, db: &Db, amount: i64) -> Option<i64> {
         amount.checked_mul(self.unit_ms)?.checked_add(self.origin_ms(db))
     }
+
+    /// The amount that states a future deadline of a field.
+    pub(super) const fn rounded_up(self, db: &Db, deadline_ms: i64) -> i64 {
+        (deadline_ms - self.origin_ms(db) + self.unit_ms - 1) / self.unit_ms
+    }
 }
 
 pub(super) fn invalid_time(args: &Args<'_>) -> Error {

@@ -1,5 +1,6 @@
 //! Hashes. A field is an element of the collection, so fields are listed in the order of their bytes.
 
+use bytes::Bytes;
 use redis_resp::{Reply, parse_integer};
 
 use super::scan::scan_collection;
@@ -22,10 +23,12 @@ pub(super) const COMMANDS: &[Command] = &[
     data("hexists", 3, READ, FIRST, |db, args| Ok(value(db, args)?.is_some().into())),
     data("hstrlen", 3, READ, FIRST, |db, args| Ok(value(db, args)?.map_or(0, <[u8]>::len).into())),
     large("hmget", -3, READ, FIRST, hmget),
-    data("hlen", 2, READ, FIRST, |db, args| find(db, args).map(|hash| db.len(&hash).into())),
-    large("hgetall", 2, READ, FIRST, |db, args| list(db, args, Form::MAP)),
-    large("hkeys", 2, READ, FIRST, |db, args| list(db, args, Form::NAMES)),
-    large("hvals", 2, READ, FIRST, |db, args| list(db, args, Form::VALUES)),
+    data("hlen", 2, READ, FIRST, |db, args| {
+        find(db, args).map(|hash| (db.len(&hash) - db.hidden_field_count(&hash)).into())
+    }),
+    large("hgetall", 2, READ, FIRST, |db, args| list(db, args, Form::MAP, |field, value| [field, value])),
+    large("hkeys", 2, READ, FIRST, |db, args| list(db, args, Form::NAMES, |field, _| [field])),
+    large("hvals", 2, READ, FIRST, |db, args| list(db, args, Form::VALUES, |_, value| [value])),
     large("hscan", -3, READ, FIRST, hscan),
 ];
 
@@ -33,26 +36,48 @@ fn find(db: &mut Db, args: &mut Args<'_>) -> Result<Collection> {
     db.collection(args.bytes()?, Kind::Hash)
 }
 
-fn value<'a>(db: &'a mut Db, args: &mut Args<'_>) -> Result<Option<&'a [u8]>> {
-    let hash = find(db, args)?;
-    Ok(db.get(&hash, args.bytes()?))
+fn find_to_change<'a>(db: &mut Db, key: &Bytes, fields: impl IntoIterator<Item = &'a Bytes>) -> Result<Collection> {
+    let hash = db.collection(key, Kind::Hash)?;
+    db.delete_hidden_fields(&hash, fields);
+    Ok(hash)
 }
 
-fn list(db: &mut Db, args: &mut Args<'_>, form: Form) -> Result<Response> {
+fn value<'a>(db: &'a mut Db, args: &mut Args<'_>) -> Result<Option<&'a [u8]>> {
     let hash = find(db, args)?;
-    Ok(db.list_all(&hash, form))
+    Ok(db.field(&hash, args.bytes()?))
+}
+
+/// `items` picks from a field and its value what `form` would write.
+fn list<const ITEMS: usize>(
+    db: &mut Db,
+    args: &mut Args<'_>,
+    form: Form,
+    items: impl for<'a> Fn(&'a [u8], &'a [u8]) -> [&'a [u8]; ITEMS],
+) -> Result<Response> {
+    let hash = find(db, args)?;
+    if db.hidden_field_count(&hash) == 0 {
+        return Ok(db.list_all(&hash, form));
+    }
+
+    let visible = db.pairs(&hash, 0..usize::MAX).filter(|(field, _)| !db.is_field_hidden(&hash, field));
+    db.build(form.shape, visible.flat_map(|(field, value)| items(field, value)))
 }
 
 fn hset(db: &mut Db, args: &mut Args<'_>) -> Result {
     let (key, pairs) = (args.bytes()?, args.pairs()?);
-    let mut hash = db.collection(key, Kind::Hash)?;
+    let fields = pairs.iter().map(|[field, _]| field);
+    let mut hash = find_to_change(db, key, fields.clone())?;
+
+    // A new value ends the deadline of its field. An increment keeps it.
+    db.persist_fields(&hash, fields);
     let added = pairs.iter().filter(|[field, value]| db.put(&mut hash, field, value)).count();
     db.notify(Class::Hash, "hset", key);
     Ok(added.into())
 }
 
 fn hsetnx(db: &mut Db, args: &mut Args<'_>) -> Result {
-    let (mut hash, field, value) = (find(db, args)?, args.bytes()?, args.bytes()?);
+    let (key, field, value) = (args.bytes()?, args.bytes()?, args.bytes()?);
+    let mut hash = find_to_change(db, key, [field])?;
     let is_new = db.get(&hash, field).is_none();
     if is_new {
         db.put(&mut hash, field, value);
@@ -63,7 +88,7 @@ fn hsetnx(db: &mut Db, args: &mut Args<'_>) -> Result {
 
 fn hincrby(db: &mut Db, args: &mut Args<'_>) -> Result {
     let (key, field, amount) = (args.bytes()?, args.bytes()?, args.integer()?);
-    let mut hash = db.collection(key, Kind::Hash)?;
+    let mut hash = find_to_change(db, key, [field])?;
     let old = db.get(&hash, field).map_or(Some(0), parse_integer);
     let sum = old.ok_or(Error::fixed("ERR hash value is not an integer"))?.checked_add(amount).ok_or(OVERFLOW)?;
     db.put(&mut hash, field, sum.to_string().as_bytes());
@@ -76,7 +101,7 @@ fn hincrbyfloat(db: &mut Db, args: &mut Args<'_>) -> Result {
     if !amount.is_finite() {
         return Err(Error::fixed("ERR value is NaN or Infinity"));
     }
-    let mut hash = db.collection(key, Kind::Hash)?;
+    let mut hash = find_to_change(db, key, [field])?;
     let old = db.get(&hash, field).map_or(Some(LongDouble::ZERO), LongDouble::parse);
     let sum = old.ok_or(Error::fixed("ERR hash value is not a float"))?.sum_as_text(amount)?;
     db.put(&mut hash, field, sum.as_bytes());
@@ -85,8 +110,11 @@ fn hincrbyfloat(db: &mut Db, args: &mut Args<'_>) -> Result {
 }
 
 fn hdel(db: &mut Db, args: &mut Args<'_>) -> Result {
-    let hash = find(db, args)?;
-    let deleted = args.rest().iter().filter(|field| db.delete(&hash, field)).count();
+    let key = args.bytes()?;
+    let fields = args.rest();
+    let hash = find_to_change(db, key, fields)?;
+
+    let deleted = db.delete_fields(&hash, fields.iter());
     if deleted > 0 {
         db.notify(Class::Hash, "hdel", &hash.key);
     }
@@ -95,13 +123,18 @@ fn hdel(db: &mut Db, args: &mut Args<'_>) -> Result {
 
 fn hmget(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
     let hash = find(db, args)?;
-    db.build(Shape::Array, args.rest().iter().map(|field| db.get(&hash, field)))
+    db.build(Shape::Array, args.rest().iter().map(|field| db.field(&hash, field)))
 }
 
 fn hscan(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
     let all = |db: &Db, hash: &Collection| 0..db.len(hash);
-    scan_collection(db, args, Kind::Hash, all, |db, hash, ranks, is_wanted, found| {
-        let wanted = db.pairs(hash, ranks).filter(|(field, _)| is_wanted(field));
-        found.extend(wanted.flat_map(|(field, value)| [field, value]))
+    scan_collection(db, args, Kind::Hash, all, |db, hash, ranks, scan, found| {
+        let wanted =
+            db.pairs(hash, ranks).filter(|(field, _)| scan.matches(db, field) && !db.is_field_hidden(hash, field));
+        if scan.omits_values {
+            found.extend(wanted.map(|(field, _)| field))
+        } else {
+            found.extend(wanted.flat_map(|(field, value)| [field, value]))
+        }
     })
 }

@@ -103,6 +103,8 @@ fn clients(server: &mut Server) -> Fields {
         connected_clients: server.clients.connected().count(),
         blocked_clients: server.waiters.len(),
         pubsub_clients: subscribers.count(),
+        watching_clients: server.watches.client_count(),
+        total_watched_keys: server.watches.key_count(),
         total_blocking_keys: server.waiters.keys().count(),
         total_blocking_keys_on_nokey: server.waiters.keys_watched_for_removal(),
         tracking_clients: server.caches.trackers.ids().len(),
@@ -172,6 +174,7 @@ fn stats(server: &mut Server) -> Fields {
         total_net_input_bytes: server.counters.input_bytes,
         total_net_output_bytes: server.counters.output_bytes,
         rejected_connections: server.refused_connections() - server.counters.refused_before,
+        expired_subkeys: server.db.expired_fields,
         expired_keys: server.db.expired_keys,
         evicted_keys: 0,
         keyspace_hits: server.db.hits,
@@ -212,7 +215,8 @@ fn errors(server: &mut Server) -> Fields {
 fn keyspace(server: &mut Server) -> Fields {
     let line = |db: &mut Db| {
         let (database, keys, expires) = (db.database, db.key_count(), db.deadline_count());
-        (keys > 0).then(|| (format!("db{database}").into(), format!("keys={keys},expires={expires},avg_ttl=0")))
+        let counts = format!("keys={keys},expires={expires},avg_ttl=0,subexpiry={}", db.expiring_hash_count());
+        (keys > 0).then(|| (format!("db{database}").into(), counts))
     };
     (0..DATABASES).filter_map(|database| server.db.in_database(database, line)).collect()
 }

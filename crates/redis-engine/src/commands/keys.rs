@@ -7,7 +7,7 @@ use crate::args::Args;
 use crate::command::{ALL, FIRST, FIRST_TWO, GROW, LOCAL, NO_KEYS, QUIET, READ, SECOND, SOURCES, WRITE, data, server};
 use crate::db::{Class, DATABASES, Db, Kind};
 use crate::error::{Error, NO_SUCH_KEY, Result, SYNTAX};
-use crate::server::Command;
+use crate::server::{Command, Server};
 
 pub(super) const COMMANDS: &[Command] = &[
     data("del", -2, WRITE, ALL, del),
@@ -22,8 +22,10 @@ pub(super) const COMMANDS: &[Command] = &[
     data("randomkey", 1, READ, NO_KEYS, randomkey),
     data("select", 2, LOCAL, NO_KEYS, select),
     data("dbsize", 1, READ, NO_KEYS, |db, _| Ok(db.key_count().into())),
-    data("flushdb", -1, WRITE, NO_KEYS, |db, args| flush(db, args, db.database..db.database + 1)),
-    data("flushall", -1, WRITE, NO_KEYS, |db, args| flush(db, args, 0..DATABASES)),
+    server("flushdb", -1, WRITE, NO_KEYS, |server, args| {
+        flush(server, args, server.db.database..server.db.database + 1)
+    }),
+    server("flushall", -1, WRITE, NO_KEYS, |server, args| flush(server, args, 0..DATABASES)),
     data("swapdb", 3, WRITE, NO_KEYS, swapdb),
     data("memory|usage", -3, QUIET, SECOND, memory_usage),
     server("memory|help", 2, 0, NO_KEYS, help),
@@ -121,12 +123,20 @@ fn select(db: &mut Db, args: &mut Args<'_>) -> Result {
     Ok(Reply::OK)
 }
 
-/// Memory is always freed in the background, so the options make no difference.
-fn flush(db: &mut Db, args: &mut Args<'_>, mut databases: std::ops::Range<u8>) -> Result {
-    let _ = args.flag("sync") || args.flag("async");
+/// Memory is always freed in the background, whatever the options.
+fn flush(server: &mut Server, args: &mut Args<'_>, mut databases: std::ops::Range<u8>) -> Result {
+    let is_synchronous = args.flag("sync") || !args.flag("async");
     args.end()?;
-    db.outdate_caches();
-    databases.try_for_each(|database| db.in_database(database, Db::flush)).map(|()| Reply::OK)
+
+    server.db.outdate_caches();
+    databases.try_for_each(|database| server.db.in_database(database, Db::flush))?;
+
+    // Redis delays this reply until the memory is free, so the sender's own invalidation arrives before it.
+    let is_whole_request = server.client().last_command == args.command;
+    if is_synchronous && is_whole_request {
+        server.invalidate(None);
+    }
+    Ok(Reply::OK)
 }
 
 fn swapdb(db: &mut Db, args: &mut Args<'_>) -> Result {

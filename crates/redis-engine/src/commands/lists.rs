@@ -237,7 +237,7 @@ fn linsert(db: &mut Db, args: &mut Args<'_>) -> Result {
 }
 
 fn lrem(db: &mut Db, args: &mut Args<'_>) -> Result {
-    let (key, count, element) = (args.bytes()?, args.integer()?, args.bytes()?);
+    let (key, count, element) = (args.bytes()?, args.negatable_integer()?, args.bytes()?);
     let (list, from) = (List::find(db, key)?, if count < 0 { End::Right } else { End::Left });
     let count = zero_means_all(count.unsigned_abs() as usize);
     let mut found: Vec<_> = find(db, &list, element, from, usize::MAX).take(count).collect();

@@ -46,6 +46,15 @@ fn ranks(db: &mut Db, len: usize, count: i64) -> Result<Vec<usize>> {
     })
 }
 
+fn ranks_of_visible_fields(db: &mut Db, hash: &Collection, count: i64) -> Result<Vec<usize>> {
+    let fields = db.pairs(hash, 0..usize::MAX).map(|(field, _)| field).enumerate();
+    let visible =
+        db.room.collect(fields.filter(|(_, field)| !db.is_field_hidden(hash, field)).map(|(rank, _)| rank))?;
+
+    let picked = ranks(db, visible.len(), count)?;
+    Ok(picked.into_iter().filter_map(|index| visible.get(index).copied()).collect())
+}
+
 /// The field or member that has this rank, and if that is wanted its value or score.
 fn element(
     db: &Db,
@@ -77,7 +86,11 @@ fn random_elements(db: &mut Db, args: &mut Args<'_>, kind: Kind, option: Option<
     }
     let collection = db.collection(key, kind)?;
     let len = if kind == Kind::SortedSet { SortedSet(collection.clone()).len(db) } else { db.len(&collection) };
-    let ranks = ranks(db, len, count.unwrap_or(1))?;
+    let ranks = if kind == Kind::Hash && db.hidden_field_count(&collection) > 0 {
+        ranks_of_visible_fields(db, &collection, count.unwrap_or(1))?
+    } else {
+        ranks(db, len, count.unwrap_or(1))?
+    };
     let mut elements = ranks.into_iter().filter_map(|rank| element(db, &collection, kind, rank, with_values));
     if count.is_none() {
         return Ok(elements.next().map(|(name, _)| name).into());

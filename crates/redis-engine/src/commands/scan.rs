@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use bytes::Bytes;
+use redis_resp::parse_integer;
 
 use crate::args::Args;
 use crate::command::{NO_KEYS, READ, large};
@@ -31,13 +32,13 @@ fn scan(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
 }
 
 /// Takes a step of `HSCAN`, `SSCAN` or `ZSCAN`. `section` says which ranks of the collection are scanned. `items` adds the
-/// items of the reply from those of one step; it gets a test of whether a member is wanted.
+/// items of the reply from those of one step, as the options say.
 pub(super) fn scan_collection(
     db: &mut Db,
     args: &mut Args<'_>,
     kind: Kind,
     section: impl FnOnce(&Db, &Collection) -> Range<usize>,
-    items: impl FnOnce(&Db, &Collection, Range<usize>, &dyn Fn(&[u8]) -> bool, &mut Builder) -> Result<()>,
+    items: impl FnOnce(&Db, &Collection, Range<usize>, &Scan<'_>, &mut Builder) -> Result<()>,
 ) -> Result<Response> {
     let (key, cursor) = (args.bytes()?, cursor(args)?);
     let collection = db.collection(key, kind)?;
@@ -48,7 +49,7 @@ pub(super) fn scan_collection(
     let (ranks, next) =
         if all.len() <= MAX_WHOLE_ELEMENTS { (all, 0) } else { db.scan(Some(&collection), all, cursor, scan.count) };
     let mut found = db.builder();
-    items(db, &collection, ranks, &|member| scan.matches(db, member), &mut found)?;
+    items(db, &collection, ranks, &scan, &mut found)?;
     step(db, next, found)
 }
 
@@ -56,22 +57,23 @@ fn step(db: &Db, next: u64, items: Builder) -> Result<Response> {
     db.build(Shape::Array, [next.to_string().into(), items.finish(Shape::Array)])
 }
 
-/// Reads a cursor as C's `strtoul` does.
+/// Reads a cursor as C's `strtoul` does, unless it is a well-formed negative number.
 fn cursor(args: &mut Args<'_>) -> Result<u64> {
-    let parse = |text: &str| match text.strip_prefix('-') {
-        _ if text.is_empty() => Some(0),
+    let parse = |text: &str| match text.trim_ascii_start().strip_prefix('-') {
+        Some(_) if parse_integer(text.as_bytes()).is_some() => None,
         Some(negated) => negated.parse().ok().map(u64::wrapping_neg),
-        None => text.parse().ok(),
+        None => text.trim_ascii_start().parse().ok(),
     };
     str::from_utf8(args.bytes()?).ok().and_then(parse).ok_or(Error::fixed("ERR invalid cursor"))
 }
 
 #[derive(Default)]
-struct Scan<'a> {
+pub(super) struct Scan<'a> {
     cursor: u64,
     count: usize,
     pattern: Option<&'a Bytes>,
     kind: Option<&'a Bytes>,
+    pub(super) omits_values: bool,
 }
 
 impl<'a> Scan<'a> {
@@ -84,6 +86,8 @@ impl<'a> Scan<'a> {
                 }
                 "match" => scan.pattern = Some(args.bytes()?),
                 "type" if args.command == "scan" => scan.kind = Some(args.bytes()?),
+                "novalues" if args.command == "hscan" => scan.omits_values = true,
+                "novalues" => return Err(Error::fixed("ERR NOVALUES option can only be used in HSCAN")),
                 _ => return Err(SYNTAX),
             }
         }
@@ -109,7 +113,7 @@ impl<'a> Scan<'a> {
         Ok(keys)
     }
 
-    fn matches(&self, db: &Db, name: &[u8]) -> bool {
+    pub(super) fn matches(&self, db: &Db, name: &[u8]) -> bool {
         self.pattern.is_none_or(|pattern| pattern == "*" || glob::matches(pattern, name, &db.time_limit))
     }
 }

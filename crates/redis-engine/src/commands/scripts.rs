@@ -1,9 +1,13 @@
 //! Lua scripts. One that fails keeps its earlier writes, as in Redis. One that exhausts a budget loses them all, so there is
 //! never a script to kill and no `BUSY` state.
 
+use std::time::Duration;
+
 use bytes::Bytes;
 use redis_resp::{Protocol, Reply};
-use redis_script::{Digest, Exhausted, Flags, Host, Interpreter, Invocation, MAX_INSTRUCTIONS, MAX_MEMORY_BYTES};
+use redis_script::{
+    Digest, Exhausted, Flags, Host, Interpreter, Invocation, MAX_INSTRUCTIONS, MAX_MEMORY_BYTES, Version,
+};
 
 use super::introspection::help;
 use crate::args::Args;
@@ -33,15 +37,17 @@ pub(super) const COMMANDS: &[Command] = &[
 const WRONG_ARITY: Error = Error::fixed("ERR Wrong number of args calling Redis command from script");
 const NO_SUCH_SCRIPT: Error = Error::fixed("NOSCRIPT No matching script. Please use EVAL.");
 
-fn compile(interpreter: &mut Option<Interpreter>, digest: Digest, source: &[u8]) -> Result<Flags> {
+fn compile(interpreter: &mut Option<Interpreter>, version: Version, digest: Digest, source: &[u8]) -> Result<Flags> {
     let interpreter = interpreter.get_or_insert_default();
+    interpreter.set_version(version);
     interpreter.flags(digest).map_or_else(|| interpreter.compile(digest, source).map_err(Error), Ok)
 }
 
 fn eval(server: &mut Server, args: &mut Args<'_>) -> Result {
     let source = args.bytes()?;
     let invocation = invocation(server, Digest::of(source), args)?;
-    let flags = compile(&mut server.interpreter, invocation.digest, source)?;
+    let version = server.true_version();
+    let flags = compile(&mut server.interpreter, version, invocation.digest, source)?;
     server.sources.cache(invocation.digest, source);
     run(server, &invocation, flags, args)
 }
@@ -49,7 +55,8 @@ fn eval(server: &mut Server, args: &mut Args<'_>) -> Result {
 fn evalsha(server: &mut Server, args: &mut Args<'_>) -> Result {
     let invocation = invocation(server, Digest::parse(args.bytes()?).ok_or(NO_SUCH_SCRIPT)?, args)?;
     let source = server.sources.get(&server.db, invocation.digest).ok_or(NO_SUCH_SCRIPT)?;
-    let flags = compile(&mut server.interpreter, invocation.digest, source)?;
+    let version = server.true_version();
+    let flags = compile(&mut server.interpreter, version, invocation.digest, source)?;
     run(server, &invocation, flags, args)
 }
 
@@ -127,7 +134,10 @@ impl Script<'_> {
             (Ok(command), _) => command,
             // It lacks its subcommand.
             (Err(_), [name]) if table.family(name).is_some() => return Err(WRONG_ARITY),
-            (Err(_), _) => return Err(Error::fixed("ERR Unknown Redis command called from script")),
+            (Err(_), _) => {
+                self.server.report_unknown(request);
+                return Err(Error::fixed("ERR Unknown Redis command called from script"));
+            }
         };
         self.check(command, request).map(|()| command).inspect_err(|error| {
             self.server.counters.note_rejection(command);
@@ -148,6 +158,7 @@ impl Script<'_> {
         if self.is_read_only && has_effects {
             return Err(Error::fixed("ERR Write commands are not allowed from read-only scripts."));
         }
+        self.server.check_level(command)?;
         if !self.may_grow {
             self.server.check_room(command)?;
         }
@@ -174,6 +185,10 @@ impl Host for Script<'_> {
         Ok(self.server.check_rights(command, arguments).is_ok())
     }
 
+    fn clock(&mut self) -> Duration {
+        self.server.clock.monotonic().saturating_sub(self.server.counters.started_at)
+    }
+
     fn is_exhausted(&mut self) -> bool {
         self.server.db.time_limit.read_clock();
         self.server.db.check_changes(self.mark).is_err()
@@ -184,7 +199,8 @@ impl Host for Script<'_> {
 fn load(server: &mut Server, args: &mut Args<'_>) -> Result {
     let source = args.bytes()?;
     let digest = Digest::of(source);
-    compile(&mut server.interpreter, digest, source)?;
+    let version = server.true_version();
+    compile(&mut server.interpreter, version, digest, source)?;
     if server.is_full() {
         server.sources.cache(digest, source);
     } else {

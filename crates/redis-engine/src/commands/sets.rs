@@ -82,7 +82,7 @@ fn smembers(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
 
 fn sscan(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
     let all = |db: &Db, set: &Collection| 0..db.len(set);
-    scan_collection(db, args, Kind::Set, all, |db, set, ranks, is_wanted, found| {
-        found.extend(db.pairs(set, ranks).map(|(member, _)| member).filter(|member| is_wanted(member)))
+    scan_collection(db, args, Kind::Set, all, |db, set, ranks, scan, found| {
+        found.extend(db.pairs(set, ranks).map(|(member, _)| member).filter(|member| scan.matches(db, member)))
     })
 }

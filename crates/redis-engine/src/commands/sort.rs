@@ -68,7 +68,7 @@ impl Lookups {
                 let found = match field {
                     Some(field) => {
                         let hash = db.reading(|db| db.collection(&key, Kind::Hash));
-                        hash.map(|hash| db.get(&hash, field).map(<[u8]>::to_vec))
+                        hash.map(|hash| db.field(&hash, field).map(<[u8]>::to_vec))
                     }
                     None => db.read_string(&key).map(|found| found.map(|string| string.read_all().into_owned())),
                 };

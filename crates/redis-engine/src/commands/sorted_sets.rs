@@ -157,9 +157,9 @@ fn zscan(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
         index if index.len() <= MAX_WHOLE_ELEMENTS => 0..index.len(),
         index => index,
     };
-    scan_collection(db, args, Kind::SortedSet, section, |db, set, ranks, is_wanted, found| {
+    scan_collection(db, args, Kind::SortedSet, section, |db, set, ranks, scan, found| {
         let set = SortedSet(set.clone());
-        let wanted = set.resolve(db, ranks).filter(|(member, _)| is_wanted(member));
+        let wanted = set.resolve(db, ranks).filter(|(member, _)| scan.matches(db, member));
         found.extend(wanted.flat_map(|(member, score)| [Reply::from(member), format_double(score).into()]))
     })
 }

@@ -66,10 +66,6 @@ impl<'a> Options<'a> {
 }
 
 fn timeout(db: &Db, args: &mut Args<'_>) -> Result<Option<Duration>> {
-    if db.is_in_script {
-        let name = args.request.first().map_or(&[][..], |name| name);
-        return Err(Error::of_parts(&[b"ERR ", name, b" command is not allowed with BLOCK option from scripts"]));
-    }
     timeout_in_milliseconds(args.integer_or("ERR timeout is not an integer or out of range")?, db.now_ms)
 }
 
@@ -96,6 +92,10 @@ fn xread(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
         let stream = Stream::find(db, key)?;
         match &**id {
             b"$" => Ok((stream.meta.last_id, stream)),
+            b"+" => {
+                let before_last = stream.entries(db).next_back().and_then(|last| last.id.previous());
+                Ok((before_last.unwrap_or(Id::ZERO), stream))
+            }
             b">" => Err(Error::fixed(
                 "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.",
             )),
@@ -116,7 +116,10 @@ fn xread(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
     }
     if blocks {
         let before_ids = args.request.iter().take(args.request.len() - ids.len()).cloned();
-        let request = before_ids.chain(positions.iter().map(|(id, _)| id.text().into())).collect();
+        // `+` stays, and then means the last of the entries that have arrived.
+        let resolved =
+            ids.iter().zip(&positions).map(|(word, (id, _))| if word == "+" { word.clone() } else { id.text().into() });
+        let request = before_ids.chain(resolved).collect();
         db.wait = Some(Wait { request: Some(request), ..Wait::new(keys, Kind::Stream, timeout) });
     }
     Ok(Reply::NullArray.into())
@@ -139,10 +142,11 @@ fn xreadgroup(db: &mut Db, args: &mut Args<'_>) -> Result<Response> {
         find_group(db, key, group)?;
         match &**id {
             b">" => Ok(None),
-            b"$" => Err(Error::fixed(
-                "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by \
-                 specifying a proper ID, or use the > ID to get new messages. The $ ID would just return an empty result set.",
-            )),
+            b"$" | b"+" => Err(Error::new(format_args!(
+                "The {0} ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by \
+                 specifying a proper ID, or use the > ID to get new messages. The {0} ID would just return an empty result set.",
+                id.escape_ascii()
+            ))),
             _ => Ok(Id::parse(id)?.next()),
         }
     };

@@ -44,8 +44,8 @@ impl Db {
     /// Stores a collection in place of whatever the key has, without a deadline. The caller must give it an element.
     pub(crate) fn replace_with_collection(&mut self, key: &Bytes, kind: Kind) -> Result<Collection> {
         let (old, number) = (self.head(key)?, Some(self.next_number()));
-        if let Some(number) = old.and_then(|old| old.number) {
-            self.draft.delete_ranks(self.elements(number));
+        if let Some(old) = old {
+            self.remove_elements(old);
         }
         self.store(key, old, Head { kind, deadline_ms: None, number }, &[]);
         Ok(Collection { key: key.clone(), kind, number })

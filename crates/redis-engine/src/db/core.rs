@@ -10,7 +10,7 @@ use rand_core::{Rng, SeedableRng};
 use rand_pcg::Pcg64Mcg;
 use redis_resp::Protocol;
 use redis_state::names::Signature;
-use redis_state::{Draft, Tree};
+use redis_state::{Draft, Tree, field_deadlines};
 
 use super::cursors::Cursors;
 use super::effects::{Effect, Key, Popped, Wait};
@@ -60,10 +60,14 @@ pub(crate) struct Db {
     pub(crate) popped: Option<Popped>,
     /// How many keys have expired in this epoch.
     pub(crate) expired_keys: u64,
+    /// The same for fields of hashes.
+    pub(crate) expired_fields: u64,
+    /// Whether a field of any hash has had a deadline in this epoch.
+    pub(super) may_have_field_deadlines: bool,
     /// How many keys reads have found in this epoch, and how many they have not.
     pub(crate) hits: u64,
     pub(crate) misses: u64,
-    /// No key has an earlier deadline.
+    /// No key or field has an earlier deadline.
     pub(super) earliest_deadline_ms: Option<i64>,
     /// The collections that have lost elements in this command.
     pub(super) shrunk: Vec<Collection>,
@@ -107,6 +111,7 @@ impl Db {
         });
         let mut db = Self {
             last_number: last_number.max().unwrap_or_default(),
+            may_have_field_deadlines: field_deadlines::exist_in(draft.tree()),
             draft,
             last_writes: LastWrites::new(),
             database: 0,
@@ -124,6 +129,7 @@ impl Db {
             wait: None,
             popped: None,
             expired_keys: 0,
+            expired_fields: 0,
             hits: 0,
             misses: 0,
             earliest_deadline_ms: Some(0),
@@ -226,7 +232,8 @@ impl Db {
 
     /// Undoes all that has happened since `mark`, and returns its expiries and misses, which have happened all the same.
     pub(super) fn undo(&mut self, mark: Mark) -> Vec<Effect> {
-        let has_happened = |effect: &Effect| matches!(effect, Effect::Expired(_) | Effect::Missed(_));
+        let has_happened =
+            |effect: &Effect| matches!(effect, Effect::Expired(_) | Effect::FieldsExpired(..) | Effect::Missed(_));
         let undone = self.effects.drain(mark.effects..).filter(has_happened).collect();
         (self.database, self.effect_bytes) = (mark.database, mark.effect_bytes);
         if self.followed_effects > mark.effects {

@@ -21,6 +21,8 @@ pub(crate) enum Effect {
     Changed(Key),
     /// The same for a key whose deadline has passed. That is no change for a client that began to watch it afterwards.
     Expired(Key),
+    /// The same for so many fields of a hash.
+    FieldsExpired(Key, u64),
     /// The same for all keys of a database.
     Flushed(u8),
     /// Only wakes the clients that wait for the key.

@@ -21,6 +21,9 @@ impl Db {
         if let Some(expired) = head.take_if(|head| head.has_expired(self.now_ms)) {
             self.expire(key, expired);
         }
+        if let Some(hash) = head.filter(|head| head.kind == Kind::Hash) {
+            head = self.expire_fields_at_lookup(key, hash);
+        }
         if self.is_reading {
             self.note_read(key, head.is_some());
         }
@@ -66,6 +69,12 @@ impl Db {
                         db.expire(&name, head);
                     }
                 }),
+                Effect::FieldsExpired(Key { database, name }, count) => self.in_database(database, |db| {
+                    db.expired_fields = db.expired_fields.saturating_sub(count);
+                    if let Some((head, _)) = db.stored(&name) {
+                        db.expire_fields_at_lookup(&name, head);
+                    }
+                }),
                 Effect::Missed(Key { database, name }) => self.in_database(database, |db| db.note_miss(&name)),
                 Effect::Changed(_)
                 | Effect::Flushed(_)
@@ -94,7 +103,7 @@ impl Db {
             self.remove_deadline(key, old_deadline_ms);
             if let Some(deadline_ms) = head.deadline_ms {
                 self.draft.put(&deadline_key(self.database, deadline_ms, key), &[]);
-                self.earliest_deadline_ms = Some(self.earliest_deadline_ms.unwrap_or(i64::MAX).min(deadline_ms));
+                self.note_deadline(deadline_ms);
             }
         }
         self.draft.put(&Region::Heads.key(self.database, key), &head.encode(string));
@@ -116,10 +125,19 @@ impl Db {
     }
 
     pub(super) fn remove(&mut self, key: &Bytes, head: Head) {
-        if let Some(number) = head.number {
-            self.draft.delete_ranks(self.elements(number));
-        }
+        self.remove_elements(head);
         self.remove_head(key, head);
+    }
+
+    /// Deletes all that is stored under the number of a key.
+    pub(super) fn remove_elements(&mut self, head: Head) {
+        let Some(number) = head.number else { return };
+        self.draft.delete_ranks(self.elements(number));
+
+        let of_deadlines = self.deadlines_of(head).and_then(|deadlines| deadlines.ranks(self.tree()));
+        for ranks in of_deadlines.into_iter().flatten() {
+            self.draft.delete_ranks(ranks);
+        }
     }
 
     fn remove_head(&mut self, key: &Bytes, head: Head) {
@@ -146,6 +164,9 @@ impl Db {
         self.remove_head(from, head);
         self.touch(from);
         self.store_again(to, None, head, &string);
+        if let Some(deadlines) = self.deadlines_of(head) {
+            self.schedule(deadlines, to);
+        }
         Ok(())
     }
 
@@ -153,6 +174,7 @@ impl Db {
     pub(crate) fn copy(&mut self, from: &Bytes, head: Head, database: u8, to: &Bytes) -> Result<()> {
         let (tree, string) = (self.tree().clone(), self.content_of_head(from));
         let source = head.number.map(|number| (number.key(self.database, &[]).len(), self.elements(number)));
+        let deadlines = self.deadlines_of(head);
         self.in_database(database, |db| {
             db.delete_key(to)?;
             let (mark, mut number) = (db.mark(), None);
@@ -165,6 +187,9 @@ impl Db {
             }
             if let Some((original, copy)) = head.number.zip(number) {
                 db.copy_times(original, copy);
+            }
+            if let Some((original, copy)) = deadlines.zip(db.deadlines_under(number)) {
+                db.copy_field_deadlines(&tree, original, copy, to)?;
             }
             db.store_again(to, None, Head { number, ..head }, &string);
             Ok(())
@@ -188,6 +213,7 @@ impl Db {
         let sampled = ranks.clone().step_by(ranks.len().div_ceil(samples).max(1));
         let pairs = sampled.clone().flat_map(|rank| self.tree().pairs(rank..rank + 1));
         let size_bytes: usize = pairs.map(|(key, value)| key.len() + value.len() + PAIR_BYTES).sum();
-        own + size_bytes / sampled.len().max(1) * ranks.len()
+        let of_deadlines = self.deadlines_of(head).map_or(0, |deadlines| deadlines.size_bytes(self.tree()) as usize);
+        own + of_deadlines + size_bytes / sampled.len().max(1) * ranks.len()
     }
 }

@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use bytes::Bytes;
+use redis_state::field_deadlines::Index;
 use redis_state::names::Action;
 
 use super::core::{Collection, Db};
@@ -134,13 +135,15 @@ impl Db {
             self.draft.label(Action::Flushed, self.database, &[]);
         }
         self.draft.delete_ranks(first.start..last.end);
+        for index in Index::ALL {
+            self.draft.delete_ranks(self.ranks_of(index.of(self.database)));
+        }
         self.effects.push(Effect::Flushed(self.database));
         Ok(())
     }
 
     /// Exchanges the keys of two databases. It rewrites all of them, so together they must fit into a transaction.
     pub(crate) fn swap(&mut self, first: u8, second: u8) -> Result<()> {
-        const REGIONS: [Region; 3] = [Region::Heads, Region::Elements, Region::Deadlines];
         if self.user.is_some() {
             return Err(KEY_DENIED);
         }
@@ -151,18 +154,20 @@ impl Db {
         self.outdate_caches();
         let (mark, before) = (self.mark(), self.tree().clone());
         let moves = [(first, second), (second, first)]
-            .map(|(from, to)| (to, REGIONS.map(|region| (region, self.ranks_of(region.of(from))))));
+            .map(|(from, to)| (to, swapped_first_bytes(from).map(|first_byte| self.ranks_of(first_byte))));
         for database in [first, second] {
-            REGIONS.into_iter().for_each(|region| self.draft.delete_ranks(self.ranks_of(region.of(database))));
+            for first_byte in swapped_first_bytes(database) {
+                self.draft.delete_ranks(self.ranks_of(first_byte));
+            }
             self.effects.push(Effect::Flushed(database));
         }
         for (database, regions) in moves {
-            for (region, ranks) in regions {
+            for (first_byte, ranks) in swapped_first_bytes(database).into_iter().zip(regions) {
                 for (key, value) in before.pairs(ranks) {
                     let (_, rest) = key.split_at(1);
-                    self.draft.put(&region.key(database, rest), value);
+                    self.draft.put(&[&[first_byte], rest].concat(), value);
                     self.check_changes(mark)?;
-                    if region == Region::Heads {
+                    if first_byte == Region::Heads.of(database) {
                         self.in_database(database, |db| db.touch(&Bytes::copy_from_slice(rest)));
                     }
                 }
@@ -171,22 +176,32 @@ impl Db {
         Ok(())
     }
 
-    /// No key expires before the end of this millisecond.
+    /// No key or field expires before the end of this millisecond.
     pub(crate) const fn earliest_deadline_ms(&self) -> Option<i64> {
         self.earliest_deadline_ms
     }
 
-    /// Whether any key of any database has such a deadline.
-    pub(crate) fn has_deadline_in(&self, range_ms: Range<i64>) -> bool {
-        let rank = |database, deadline_ms| self.tree().rank(&deadline_key(database, deadline_ms, &[]));
-        (0..DATABASES).any(|database| rank(database, range_ms.start) < rank(database, range_ms.end))
+    pub(super) fn note_deadline(&mut self, deadline_ms: i64) {
+        self.earliest_deadline_ms = Some(self.earliest_deadline_ms.unwrap_or(i64::MAX).min(deadline_ms));
     }
 
-    /// Deletes up to `limit` keys that have expired, from all databases. A large key counts as several.
+    pub(super) fn is_any_deadline_due(&self) -> bool {
+        self.earliest_deadline_ms.is_some_and(|earliest_ms| earliest_ms < self.now_ms)
+    }
+
+    /// Whether any key of any database has such a deadline, or any field may have.
+    pub(crate) fn has_deadline_in(&mut self, range_ms: Range<i64>) -> bool {
+        let rank = |database, deadline_ms| self.tree().rank(&deadline_key(database, deadline_ms, &[]));
+        (0..DATABASES).any(|database| rank(database, range_ms.start) < rank(database, range_ms.end))
+            || (0..DATABASES).any(|database| self.in_database(database, |db| db.may_have_field_deadline_in(&range_ms)))
+    }
+
+    /// Deletes up to `limit` keys and fields that have expired, from all databases. A large key counts as several.
     pub(crate) fn expire_due(&mut self, mut limit: usize) {
-        if self.earliest_deadline_ms.is_some_and(|earliest_ms| earliest_ms < self.now_ms) {
-            let left = (0..DATABASES).filter_map(|database| self.in_database(database, |db| db.expire_own(&mut limit)));
-            self.earliest_deadline_ms = left.min();
+        if self.is_any_deadline_due() {
+            let mut expire = |db: &mut Self| [db.expire_own(&mut limit), db.expire_scheduled_fields(&mut limit)];
+            let left = (0..DATABASES).flat_map(|database| self.in_database(database, &mut expire));
+            self.earliest_deadline_ms = left.flatten().min();
         }
     }
 
@@ -204,6 +219,18 @@ impl Db {
             *limit = limit.saturating_sub(1 + elements / ELEMENTS_PER_EXPIRY);
         }
     }
+}
+
+/// The first bytes of all that a database has, except for its receipts.
+const fn swapped_first_bytes(database: u8) -> [u8; 6] {
+    [
+        Region::Heads.of(database),
+        Region::Elements.of(database),
+        Region::Deadlines.of(database),
+        Index::ByField.of(database),
+        Index::ByDeadline.of(database),
+        Index::Schedule.of(database),
+    ]
 }
 
 /// The shortest start of the second key that is above the first. Names can have megabytes, and the table of cursors is small.

@@ -82,8 +82,8 @@ impl Db {
         if string.len() > MAX_VALUE_BYTES {
             return Err(STRING_TOO_LONG);
         }
-        if let Some(number) = old.and_then(|old| old.number) {
-            self.draft.delete_ranks(self.elements(number));
+        if let Some(old) = old {
+            self.remove_elements(old);
         }
         let number = self.split_if_long(key, string);
         self.store(key, old, Head { kind: Kind::String, deadline_ms, number }, string);

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use redis_resp::format_double;
 
 use super::{Database, Excerpt};
-use crate::db::{Db, Kind, StoredString};
+use crate::db::{Collection, Db, Kind, StoredString};
 use crate::types::sorted_set::SortedSet;
 use crate::types::stream::{Group, Stream};
 
@@ -25,7 +25,7 @@ pub enum Part {
     /// |---|---|
     /// | string | a piece of it, in a single row; offsets count bytes |
     /// | list | index, element |
-    /// | hash | field, value |
+    /// | hash | field, value; and the deadline, if any field has one |
     /// | set | member |
     /// | sorted set | score, member |
     /// | stream | ID, fields |
@@ -90,7 +90,7 @@ impl Database<'_> {
             }
             Kind::Hash => {
                 let hash = db.collection(key, kind).ok()?;
-                page(offset, db.len(&hash), db.pairs(&hash, ranks).map(|(field, value)| vec![data(field), data(value)]))
+                of_hash(db, &hash, offset)
             }
             Kind::Set => {
                 let set = db.collection(key, kind).ok()?;
@@ -103,6 +103,19 @@ impl Database<'_> {
             }
         })
     }
+}
+
+/// An expired field is listed with its deadline until the leader has deleted it.
+fn of_hash(db: &Db, hash: &Collection, offset: usize) -> Contents {
+    let has_deadlines = db.has_field_deadlines(hash);
+    let rows = db.pairs(hash, offset..usize::MAX).map(|(field, value)| {
+        let mut row = vec![data(field), data(value)];
+        if has_deadlines {
+            row.push(db.field_deadline_ms(hash, field).map_or_else(|| text("never"), Cell::Time));
+        }
+        row
+    });
+    page(offset, db.len(hash), rows)
 }
 
 /// Text is divided between characters, so that each piece is shown as text.

@@ -90,7 +90,7 @@ impl Server {
             match effect {
                 Effect::Cached { client, name } => self.add_copy(name, *client, sender),
                 Effect::Changed(key) => self.invalidate_key(key, sender, sender),
-                Effect::Expired(key) => self.invalidate_key(key, None, sender),
+                Effect::Expired(key) | Effect::FieldsExpired(key, _) => self.invalidate_key(key, None, sender),
                 Effect::CachesOutdated => self.invalidate_all(sender),
                 Effect::Flushed(_) | Effect::Woken(_) | Effect::Missed(_) | Effect::Published { .. } => {}
             }

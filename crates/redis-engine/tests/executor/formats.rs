@@ -45,6 +45,22 @@ fn the_heads_of_collections() {
 }
 
 #[test]
+fn the_deadlines_of_fields() {
+    let mut bench = Bench::default();
+    bench.run("SELECT 1; HSET h a x; HPEXPIREAT h 2199023255553 FIELDS 1 a");
+    check(
+        &bench,
+        &[
+            "44 68 = 0101 02",
+            "45 0101 61 = 78",
+            "84 0101 61 = 0000020000000001",
+            "85 0101 0000020000000001 61 =",
+            "86 0000020000000001 0101 = 68",
+        ],
+    );
+}
+
+#[test]
 fn lists() {
     let mut bench = Bench::default();
     bench.run("RPUSH l b d; LPUSH l a; LINSERT l AFTER b c");

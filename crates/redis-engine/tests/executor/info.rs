@@ -75,3 +75,15 @@ fn a_full_disk_shows_as_a_failed_write() {
     bench.executor.set_disk_full(true);
     check_info(bench, "aof_last_write_status:err");
 }
+
+#[test]
+fn watches_are_counted_and_old_connections_can_be_killed() {
+    let mut bench = Bench::default();
+    let old = bench.connect();
+    assert!(bench.ask(old, "WATCH a b; CLIENT INFO").contains(" watch=2 "));
+
+    bench.advance(std::time::Duration::from_secs(5));
+    assert!(bench.run("INFO clients").contains("watching_clients:1 total_watched_keys:2"));
+    assert_eq!(bench.run("CLIENT KILL MAXAGE 6; CLIENT KILL MAXAGE 5"), ":0 :1");
+    assert!(bench.closed.contains(&old));
+}

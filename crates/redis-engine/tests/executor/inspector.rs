@@ -184,3 +184,10 @@ fn large_elements_are_cut_and_end_their_page_early() {
     bench.run(&format!("XADD x 1-0{}", " f v".repeat(101)));
     assert_eq!(pages(&bench, "x", &Part::Elements), [[format!("1-0 {}…", "f,v,".repeat(100))]]);
 }
+
+#[test]
+fn a_hash_shows_the_deadlines_of_its_fields() {
+    let mut bench = Bench::default();
+    bench.run("HSET h a 1 b 2; HEXPIRE h 9 FIELDS 1 a");
+    assert_eq!(pages(&bench, "h", &Part::Elements), [["a 1 @9000", "b 2 never"]]);
+}

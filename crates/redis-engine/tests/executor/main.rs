@@ -11,6 +11,7 @@ mod declined;
 mod delivery;
 mod dependencies;
 mod distance;
+mod field_expiry;
 mod flow;
 mod formats;
 mod full;

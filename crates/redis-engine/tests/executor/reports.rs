@@ -35,6 +35,25 @@ fn commit_after(node: &mut Node, requests: &str, delay: Duration) -> Vec<SlowReq
 }
 
 #[test]
+fn unknown_commands_are_reported_by_name_at_a_bounded_rate() {
+    let reported = |bench: &mut Bench, requests: &str| {
+        bench.run(requests);
+        let unknown = bench.executor.take_report().unwrap().unknown;
+        Vec::from_iter(unknown.into_iter().map(|command| String::from_utf8(command.name).unwrap()))
+    };
+    let mut bench = Bench::default();
+    bench.executor.set_reporting(REPORTING);
+
+    let requests = r#"GEOADD secret; geoadd; CLIENT; CLIENT PAUSE 1; EVAL "redis.pcall('hgetex')" 0"#;
+    assert_eq!(reported(&mut bench, requests), ["geoadd", "client|pause", "hgetex"]);
+    let flood = Vec::from_iter((0..100).map(|number| format!("x{number}"))).join("; ");
+    assert_eq!(reported(&mut bench, &flood).len(), 17);
+
+    bench.advance(Duration::from_secs(600));
+    assert_eq!(reported(&mut bench, &"x".repeat(999)), ["x".repeat(32)]);
+}
+
+#[test]
 fn each_request_counts_once_by_kind_and_outcome() {
     let mut bench = Bench::default();
     bench.executor.set_reporting(REPORTING);

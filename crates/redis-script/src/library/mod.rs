@@ -11,6 +11,7 @@ mod json_encoder;
 mod matcher;
 mod math;
 mod message_pack;
+mod os;
 mod patterns;
 mod redis;
 mod strings;
@@ -18,6 +19,7 @@ mod structs;
 mod tables;
 
 pub(crate) use self::math::random_state;
+use crate::host::Version;
 use crate::values::{as_name, error, set_functions, text_argument, wrap_in_table};
 use crate::vm::{Lua, Result, Value};
 
@@ -27,12 +29,13 @@ const REMOVED: [&str; 6] = ["dofile", "getfenv", "loadfile", "newproxy", "print"
 /// Adds the entries of a library to the table in a slot.
 type Fill = fn(&mut Lua<'_>, usize);
 
-const LIBRARIES: [(&str, Fill); 9] = [
+const LIBRARIES: [(&str, Fill); 10] = [
     ("bit", |lua, library| set_functions(lua, library, bit::FUNCTIONS)),
     ("cjson", json::fill),
     ("cmsgpack", message_pack::fill),
     ("coroutine", |_, _| {}),
     ("math", |lua, library| set_functions(lua, library, math::FUNCTIONS)),
+    ("os", |lua, library| set_functions(lua, library, os::FUNCTIONS)),
     ("redis", redis::fill),
     ("string", fill_string),
     ("struct", |lua, library| set_functions(lua, library, structs::FUNCTIONS)),
@@ -40,7 +43,7 @@ const LIBRARIES: [(&str, Fill); 9] = [
 ];
 
 /// Completes the globals, and makes every table read-only that a script can reach from them.
-pub(crate) fn install(lua: &mut Lua<'_>) {
+pub(crate) fn install(lua: &mut Lua<'_>, version: Version) {
     let globals = lua.push_globals();
     for name in REMOVED {
         lua.push_nil();
@@ -52,6 +55,9 @@ pub(crate) fn install(lua: &mut Lua<'_>) {
         let original = lua.push_field(globals, name);
         let library = if lua.value(original) == Value::Table { original } else { lua.push_table(0) };
         fill(lua, library);
+        if name == "redis" {
+            redis::state_version(lua, library, version);
+        }
         lua.freeze(library);
         lua.set_field(globals, name);
     }

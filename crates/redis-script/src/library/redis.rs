@@ -4,7 +4,7 @@ use bytes::Bytes;
 use redis_resp::{Protocol, Reply, format_double};
 
 use crate::digest::Digest;
-use crate::host::Exhausted;
+use crate::host::{Exhausted, Version};
 use crate::replies::{push_error, push_reply};
 use crate::values::{as_number, as_text, give_boolean, give_string, number_argument, set_functions, wrap_in_table};
 use crate::vm::{Error, Lua, Native, Result};
@@ -26,10 +26,7 @@ const FUNCTIONS: &[(&str, Native)] = &[
     ("debug", |_| Ok(0)),
 ];
 
-const VERSION: &str = "7.2.4";
-
-const CONSTANTS: [(&str, u32); 10] = [
-    ("REDIS_VERSION_NUM", 0x07_02_04),
+const CONSTANTS: [(&str, u32); 9] = [
     ("LOG_DEBUG", 0),
     ("LOG_VERBOSE", 1),
     ("LOG_NOTICE", 2),
@@ -47,7 +44,12 @@ pub(super) fn fill(lua: &mut Lua<'_>, library: usize) {
         lua.push_number(number.into());
         lua.set_field(library, name);
     }
-    lua.push_text(VERSION);
+}
+
+pub(super) fn state_version(lua: &mut Lua<'_>, library: usize, version: Version) {
+    lua.push_number(version.number().into());
+    lua.set_field(library, "REDIS_VERSION_NUM");
+    lua.push_text(version.text());
     lua.set_field(library, "REDIS_VERSION");
 }
 

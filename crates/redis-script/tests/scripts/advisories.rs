@@ -150,7 +150,7 @@ fn cve_2022_24735_every_table_that_scripts_share_is_read_only() {
         visit(_G)
         visit(getmetatable(''))
         return {count}";
-    check(&[(SCRIPT, "*1 :12")]);
+    check(&[(SCRIPT, "*1 :13")]);
 }
 
 /// Debian's build left `package` among the globals.
@@ -161,7 +161,7 @@ fn cve_2022_0543_the_globals_are_exactly_these() {
     assert_eq!(
         outcome(&mut Interpreter::default(), u64::MAX, script),
         "+ARGV KEYS _G _VERSION assert bit cjson cmsgpack collectgarbage coroutine error gcinfo getmetatable ipairs \
-         load loadstring math next pairs pcall rawequal rawget rawset redis select server setmetatable string struct \
+         load loadstring math next os pairs pcall rawequal rawget rawset redis select server setmetatable string struct \
          table tonumber tostring type unpack xpcall"
     );
 }

@@ -185,7 +185,7 @@ fn the_parser_is_not_given_what_would_take_it_minutes() {
 #[test]
 fn nothing_leads_outside() {
     const CASES: &[(&str, &str)] = &[
-        ("return os", "nonexistent global"),
+        ("local n = 0 for _ in pairs(os) do n = n + 1 end error(n .. ' ' .. next(os))", "1 clock"),
         ("return io", "nonexistent global"),
         ("return debug", "nonexistent global"),
         ("return require", "nonexistent global"),

@@ -68,6 +68,10 @@ fn overhead_bytes(piece: &Piece) -> u64 {
         Piece::Gone | Piece::Value(_) => 0,
         Piece::Elements(elements) => pairs(elements.len(), 1),
         Piece::Fields(fields) => pairs(fields.len(), 0),
+        Piece::ExpiringFields(fields) => {
+            let expiring = fields.iter().filter(|field| field.deadline_ms.is_some());
+            pairs(fields.len(), 0) + expiring.map(|field| pairs(2, 1) + 2 * field.name.len() as u64).sum::<u64>()
+        }
         Piece::Members(members) => pairs(members.len(), 0),
         Piece::Scores(scores) => {
             let index_bytes: u64 = scores.iter().map(|(member, _)| INDEXED_BYTES.min(member.len() as u64)).sum();

@@ -8,8 +8,10 @@ use redis_resp::Reply;
 use super::batch::{Batch, Batches, Selection, read_ahead};
 use super::endpoint::Endpoint;
 use super::error::{CopyError, Findings};
-use super::head::{Head, length_request};
+use super::fields::{Field, longest_difference, lookups};
+use super::head::{Head, Kind, length_request};
 use super::link::{Request, Scan, integer, is_gone};
+use super::pages::Pages;
 use super::piece::{Piece, chunked};
 use super::source::Source;
 use super::tally::SharedTally;
@@ -33,13 +35,17 @@ pub(super) async fn compare(
         tolerance_ms: source.tolerance_ms(),
         source_lead_ms,
         suspects: Vec::new(),
+        longer_hashes: Vec::new(),
     };
     let mut unfit = Findings::default();
     read_ahead(source, Selection::Everything, &mut unfit, |batches| comparison.look_up(batches, tally)).await?;
     if !unfit.is_empty() {
         return Err(CopyError::Unfit(unfit));
     }
-    comparison.find_surplus(&mut source.server).await
+    for hash in std::mem::take(&mut comparison.longer_hashes) {
+        comparison.find_surplus_fields(&mut source.server, &hash, "has another length").await?;
+    }
+    comparison.find_surplus(source).await
 }
 
 /// A difference, unless the key has expired meanwhile.
@@ -59,6 +65,8 @@ struct Comparison<'a, 'b> {
     /// How far the source's clock may be ahead of the target's.
     source_lead_ms: i64,
     suspects: Vec<Suspect>,
+    /// Those that have more fields in the target, perhaps only because these have expired in the source first.
+    longer_hashes: Vec<Head>,
 }
 
 impl Comparison<'_, '_> {
@@ -72,6 +80,7 @@ impl Comparison<'_, '_> {
                 tally.change(|tally| tally.keys += batch.group.len() as u64);
             }
             self.compare_contents(&batch, &mut differing).await?;
+            self.compare_expiring_fields(&batch, &differing).await?;
             self.confirm_suspects().await?;
         }
         Ok(())
@@ -88,10 +97,18 @@ impl Comparison<'_, '_> {
         let mut differing = BTreeSet::new();
         for (index, (head, [deadline_ms, length])) in group.iter().zip(numbers.as_chunks().0).enumerate() {
             let finding = match (*deadline_ms, length) {
+                // Its fields show whether it should still exist.
+                (Some(NO_KEY), _) if head.may_lose_fields => continue,
                 (Some(NO_KEY), _) => "is only in the source",
                 (_, None) => "has another type",
                 (deadline_ms, _) if !self.is_same_deadline(head.deadline_ms, deadline(deadline_ms)) => {
                     "has another deadline"
+                }
+                (_, Some(length)) if head.may_lose_fields => {
+                    if length.unsigned_abs() > head.length {
+                        self.longer_hashes.push(head.clone());
+                    }
+                    continue;
                 }
                 (_, Some(length)) if length.unsigned_abs() != head.length => "has another length",
                 _ => continue,
@@ -111,6 +128,9 @@ impl Comparison<'_, '_> {
         let mut requests = Vec::new();
         let mut expected = Vec::new();
         for read in batch.reads.iter().filter(|read| !differing.contains(&read.index)) {
+            if matches!(read.piece, Piece::ExpiringFields(_)) {
+                continue;
+            }
             let (request, right_reply) = read.piece.lookup(&batch.head_of(read).key).unzip();
             requests.push(request.unwrap_or_else(|| read.page.request.clone()));
             expected.push((read, right_reply));
@@ -128,25 +148,67 @@ impl Comparison<'_, '_> {
         Ok(())
     }
 
+    async fn compare_expiring_fields(&mut self, batch: &Batch, differing: &BTreeSet<usize>) -> Result<(), CopyError> {
+        let reads = batch.reads.iter().filter(|read| !differing.contains(&read.index));
+        let pages = Vec::from_iter(reads.filter_map(|read| Some((batch.head_of(read), expiring_fields(&read.piece)?))));
+        self.suspects.extend(look_up_fields(self.target, &pages, "has other contents").await?);
+        Ok(())
+    }
+
+    /// Looks for the fields of a hash of the target in the source.
+    async fn find_surplus_fields(
+        &mut self,
+        source: &mut Endpoint<'_>,
+        hash: &Head,
+        finding: &'static str,
+    ) -> Result<(), CopyError> {
+        let mut pages = Pages::new(hash);
+        while let Some(page) = pages.next() {
+            let reply =
+                self.target.send(std::slice::from_ref(&page.request)).await?.pop().expect("each request has a reply");
+            let piece = pages.advance(self.target.side(), &page, reply)?;
+            if let Some(fields) = expiring_fields(&piece) {
+                self.suspects.extend(look_up_fields(source, &[(hash, fields)], finding).await?);
+            } else if piece == Piece::Gone {
+                // It is no hash, so the expiry of fields does not explain it.
+                self.suspect(hash, finding);
+            }
+        }
+        self.confirm_suspects().await
+    }
+
+    async fn suspect_surplus(
+        &mut self,
+        source: &mut Source<'_>,
+        key: Bytes,
+        deadline_ms: Option<i64>,
+    ) -> Result<(), CopyError> {
+        let finding = "is only in the copy";
+        if source.may_lose_fields(&key).await? {
+            let hash =
+                Head { key, kind: Kind::Hash, deadline_ms, may_lose_fields: true, length: 1, memory_bytes: None };
+            return self.find_surplus_fields(&mut source.server, &hash, finding).await;
+        }
+
+        self.suspects.push(Suspect { key, deadline_ms, finding });
+        Ok(())
+    }
+
     /// Looks for the target's keys in the source.
-    async fn find_surplus(&mut self, source: &mut Endpoint<'_>) -> Result<(), CopyError> {
+    async fn find_surplus(&mut self, source: &mut Source<'_>) -> Result<(), CopyError> {
         let mut scan = Scan::new();
         while let Some(keys) = self.target.scan(&mut scan).await? {
             let for_all = chunked(&Request::new("EXISTS"), keys.iter().map(|key| [key]));
-            let found = numbers(source, &for_all).await?.into_iter().flatten().fold(0, i64::saturating_add);
+            let found = numbers(&mut source.server, &for_all).await?.into_iter().flatten().fold(0, i64::saturating_add);
             if found == keys.len() as i64 {
                 continue;
             }
             let for_each = |name| Vec::from_iter(keys.iter().map(|key| Request::on(name, key)));
-            let in_source = numbers(source, &for_each("EXISTS")).await?;
+            let in_source = numbers(&mut source.server, &for_each("EXISTS")).await?;
             let deadlines_ms = numbers(self.target, &for_each("PEXPIRETIME")).await?;
             for ((key, count), deadline_ms) in keys.into_iter().zip(in_source).zip(deadlines_ms) {
                 if count != Some(1) && deadline_ms != Some(NO_KEY) {
-                    self.suspects.push(Suspect {
-                        key,
-                        deadline_ms: deadline(deadline_ms),
-                        finding: "is only in the copy",
-                    });
+                    self.suspect_surplus(source, key, deadline(deadline_ms)).await?;
                 }
             }
             self.confirm_suspects().await?;
@@ -169,6 +231,34 @@ impl Comparison<'_, '_> {
         }
         Ok(())
     }
+}
+
+/// `None` also if all have expired while they were read.
+fn expiring_fields(piece: &Piece) -> Option<&[Field]> {
+    if let Piece::ExpiringFields(fields) = piece
+        && !fields.is_empty()
+    {
+        Some(fields)
+    } else {
+        None
+    }
+}
+
+/// Returns a suspect for each page of a hash that differs in `server`.
+async fn look_up_fields(
+    server: &mut Endpoint<'_>,
+    pages: &[(&Head, &[Field])],
+    finding: &'static str,
+) -> Result<Vec<Suspect>, CopyError> {
+    let requests = Vec::from_iter(pages.iter().flat_map(|(hash, fields)| lookups(&hash.key, fields)));
+    let replies = server.send(&requests).await?;
+
+    let suspects = pages.iter().zip(replies.as_chunks().0).filter_map(|((hash, fields), replies)| {
+        let field = longest_difference(fields, replies)?;
+        let deadline_ms = hash.deadline_ms.into_iter().chain(field.deadline_ms).min();
+        Some(Suspect { key: hash.key.clone(), deadline_ms, finding })
+    });
+    Ok(suspects.collect())
 }
 
 /// The replies to requests for a number; `None` for a key of another type.

@@ -54,8 +54,8 @@ async fn notifications(server: &mut Endpoint<'_>) -> Result<Bytes, CopyError> {
 
 fn in_info(info: &Info, served: &BTreeSet<Bytes>) -> Vec<Concern> {
     if !info.is_complete() {
-        let text = "the source does not allow INFO, so its commands, functions, eviction policy and the deadlines of hash \
-                    fields are not checked; grant +info for that";
+        let text = "the source does not allow INFO, so its commands, functions and eviction policy are not checked, and \
+                    hash fields keep their deadlines only if it allows HPEXPIRETIME; grant +info for that";
         return vec![Concern::new("unchecked", text)];
     }
     let mut concerns = Vec::new();

@@ -1,5 +1,5 @@
-//! One side of a copy. A failover closes the connection to the cluster, and the next command opens one to the new leader, where a scan
-//! starts again. A lost connection to a Redis ends the copy, because a server that takes over may lack data and misread a cursor.
+//! One side of a copy. If the connection to the cluster ends, the next command opens another. At a new leader, a scan starts again.
+//! A lost connection to a Redis ends the copy, because a server that takes over may lack data and misread a cursor.
 
 use std::time::SystemTime;
 
@@ -133,6 +133,10 @@ impl<'a> Endpoint<'a> {
             sizes.push(self.ask(Request::new("DBSIZE"), integer).await?);
         }
         self.ask(Request::new("HELLO"), |hello| Info::of_hello(hello, &sizes)).await
+    }
+
+    pub(crate) async fn can_expire_fields(&mut self) -> Result<bool, CopyError> {
+        Ok(self.info().await?.can_expire_fields())
     }
 
     /// Returns `false` if there is no further database, or no right to select it.

@@ -39,6 +39,8 @@ pub(super) struct Head {
     pub(super) kind: Kind,
     /// When it expires, since 1970.
     pub(super) deadline_ms: Option<i64>,
+    /// Whether it is a hash whose fields may have deadlines.
+    pub(super) may_lose_fields: bool,
     /// The bytes of a string, or the elements of a collection.
     pub(super) length: u64,
     /// The source's estimate.
@@ -79,7 +81,7 @@ mod tests {
     use super::*;
 
     fn list(length: u64, memory_bytes: Option<u64>) -> Head {
-        Head { key: "k".into(), kind: Kind::List, deadline_ms: None, length, memory_bytes }
+        Head { key: "k".into(), kind: Kind::List, deadline_ms: None, may_lose_fields: false, length, memory_bytes }
     }
 
     #[test]

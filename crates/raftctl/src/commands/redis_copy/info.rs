@@ -67,7 +67,11 @@ impl Info {
 
     /// The major and minor version.
     pub(super) fn version(&self) -> Option<(u32, u32)> {
-        let mut numbers = self.field("redis_version")?.split('.').map(|number| number.parse().ok());
+        self.version_in("redis_version")
+    }
+
+    fn version_in(&self, name: &str) -> Option<(u32, u32)> {
+        let mut numbers = self.field(name)?.split('.').map(|number| number.parse().ok());
         Some((numbers.next()??, numbers.next()??))
     }
 
@@ -93,6 +97,11 @@ impl Info {
 
     pub(super) fn has_expiring_fields(&self, database: u32) -> bool {
         EXPIRING_FIELDS.into_iter().any(|name| self.count(&format!("db{database}"), name) > 0)
+    }
+
+    pub(super) fn can_expire_fields(&self) -> bool {
+        // Every Valkey reports Redis 7.2.
+        self.version() >= Some((7, 4)) || self.version_in("valkey_version") >= Some((9, 0))
     }
 
     /// How many keys a scan that has just ended must have found. On a full disk, the cluster still counts those that have expired.

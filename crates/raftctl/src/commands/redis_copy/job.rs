@@ -168,8 +168,12 @@ impl<'a> Job<'a> {
                     "the source has keys in database {from}; the cluster has only {DATABASES}, so copy it with --into-database"
                 ));
             }
-            if self.source_info.has_expiring_fields(*from) {
-                reasons.push(format!("database {from} has hash fields that expire, which the cluster lacks"));
+            if self.source_info.has_expiring_fields(*from) && !self.target_info.can_expire_fields() {
+                let needed = match self.plan.direction {
+                    Direction::Import => "feature level 7",
+                    Direction::Export => "Redis 7.4 or Valkey 9",
+                };
+                reasons.push(format!("database {from} has hash fields that expire, which needs {needed}"));
             }
         }
         if self.target_info.is_replica() {

@@ -6,6 +6,7 @@ use bytes::Bytes;
 use redis_resp::{Reply, parse_double};
 
 use super::error::{CopyError, Side};
+use super::fields::{deadlines_request, with_deadlines};
 use super::head::{Head, Kind};
 use super::link::{Request, array, is_gone, scanned, string, strings};
 use super::piece::Piece;
@@ -21,6 +22,7 @@ enum Step {
     Elements { from: u64 },
     Scores { from: u64 },
     Fields { cursor: Bytes },
+    FieldDeadlines { pairs: Vec<[Bytes; 2]> },
     Members { cursor: Bytes },
     Groups,
     Consumers { group: Bytes },
@@ -68,6 +70,7 @@ impl<'a> Pages<'a> {
             Step::Elements { from } => ranks("LRANGE", *from),
             Step::Scores { from } => ranks("ZRANGE", *from).text("WITHSCORES"),
             Step::Fields { cursor } => scan("HSCAN", cursor),
+            Step::FieldDeadlines { pairs } => deadlines_request(key, pairs.iter().map(|[name, _]| name)),
             Step::Members { cursor } => scan("SSCAN", cursor),
             Step::Groups => about("GROUPS"),
             Step::Consumers { group } => about("CONSUMERS").bytes(group),
@@ -82,7 +85,7 @@ impl<'a> Pages<'a> {
 
     /// Reads the source's reply to `page`, and plans the reads that follow from it.
     pub(super) fn advance(&mut self, side: Side, page: &Page, reply: Reply) -> Result<Piece, CopyError> {
-        let (piece, cursor) = page.read_with_cursor(side, reply)?;
+        let (mut piece, cursor) = page.read_with_cursor(side, reply)?;
         let count = self.head.page_elements();
         let further = |from: u64| Some(from + count).filter(|next| *next < self.head.length);
         let next = match (&page.step, &piece) {
@@ -112,6 +115,14 @@ impl<'a> Pages<'a> {
             _ => None,
         };
         next.into_iter().for_each(|next| self.steps.push_front(next));
+
+        // Fields wait for their deadlines, so that both are written and compared together.
+        if let Piece::Fields(pairs) = &mut piece
+            && self.head.may_lose_fields
+            && !pairs.is_empty()
+        {
+            self.steps.push_front(Step::FieldDeadlines { pairs: std::mem::take(pairs) });
+        }
         Ok(piece)
     }
 }
@@ -134,6 +145,7 @@ impl Page {
                 return scanned(reply).map(|(cursor, found)| (Piece::Fields(found.as_chunks().0.to_vec()), cursor));
             }
             Step::Members { .. } => return scanned(reply).map(|(cursor, found)| (Piece::Members(found), cursor)),
+            Step::FieldDeadlines { pairs } => Piece::ExpiringFields(with_deadlines(pairs, reply)?),
             Step::Value => Piece::Value(string(reply)?),
             Step::Elements { .. } => Piece::Elements(strings(reply)?),
             Step::Scores { .. } => {
@@ -168,7 +180,14 @@ mod tests {
 
     /// Returns the reads of a key whose pages have two elements, each followed by the writes for its reply.
     fn copy(kind: Kind, length: u64, replies: impl IntoIterator<Item = Reply>) -> Vec<String> {
-        let head = Head { key: "k".into(), kind, deadline_ms: None, length, memory_bytes: Some(length << 19) };
+        let head = Head {
+            key: "k".into(),
+            kind,
+            deadline_ms: None,
+            may_lose_fields: false,
+            length,
+            memory_bytes: Some(length << 19),
+        };
         let (mut pages, mut requests) = (Pages::new(&head), Vec::new());
         for reply in replies {
             let page = pages.next().unwrap();

@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use redis_resp::{Reply, format_double};
 
+use super::fields::{Field, pairs};
 use super::link::Request;
 use super::stream::{self, Counters, Entry, Group, Pending};
 
@@ -16,6 +17,8 @@ pub(crate) enum Piece {
     Value(Bytes),
     Elements(Vec<Bytes>),
     Fields(Vec<[Bytes; 2]>),
+    /// Fields of a hash that may have deadlines.
+    ExpiringFields(Vec<Field>),
     Members(Vec<Bytes>),
     Scores(Vec<(Bytes, f64)>),
     Groups(Vec<Group>),
@@ -39,6 +42,7 @@ impl Piece {
             Self::Value(value) => vec![size_bytes(value)],
             Self::Elements(strings) | Self::Members(strings) => strings.iter().map(size_bytes).collect(),
             Self::Fields(fields) => fields.iter().flatten().map(size_bytes).collect(),
+            Self::ExpiringFields(fields) => Self::Fields(pairs(fields)).sizes_bytes(),
             Self::Scores(scores) => scores.iter().map(|(member, _)| size_bytes(member)).collect(),
             Self::Entries(entries) => entries.iter().flat_map(|entry| &entry.fields).map(size_bytes).collect(),
             Self::Gone | Self::Groups(_) | Self::Consumers { .. } | Self::Pending { .. } | Self::Counters(_) => vec![],
@@ -52,6 +56,11 @@ impl Piece {
             Self::Value(value) => vec![Request::on("SET", key).bytes(value)],
             Self::Elements(elements) => chunked(&Request::on("RPUSH", key), elements.iter().map(|element| [element])),
             Self::Fields(fields) => chunked(&Request::on("HSET", key), fields.iter().map(<[Bytes; 2]>::each_ref)),
+            Self::ExpiringFields(fields) => {
+                let mut writes = Self::Fields(pairs(fields)).writes(key);
+                writes.extend(fields.iter().filter_map(|field| field.write_deadline(key)));
+                writes
+            }
             Self::Members(members) => chunked(&Request::on("SADD", key), members.iter().map(|member| [member])),
             Self::Scores(scores) => {
                 let pairs = scores.iter().map(|(member, score)| [format_double(*score).into(), member.clone()]);
@@ -67,6 +76,11 @@ impl Piece {
             Self::Entries(entries) => entries.iter().map(|entry| entry.write(key)).collect(),
             Self::Counters(counters) => vec![counters.write(key)],
         }
+    }
+
+    /// The same piece, for a caller that compares only contents.
+    pub(crate) fn without_deadlines(self) -> Self {
+        if let Self::ExpiringFields(fields) = &self { Self::Fields(pairs(fields)) } else { self }
     }
 
     /// For a piece in an order of the server's own: a request that looks it up in another, and the right reply.

@@ -1,10 +1,13 @@
 //! Finds out what the keys of the source are, before their contents are read.
 
+use std::collections::BTreeSet;
+
 use bytes::Bytes;
 use redis_resp::Reply;
 
 use super::endpoint::{Endpoint, local_time_ms};
 use super::error::{CopyError, Findings};
+use super::fields::deadlines_request;
 use super::head::{Head, Kind, MAX_VALUE_BYTES, kind_named, length_request};
 use super::info::Info;
 use super::link::{Request, integer, is_gone, string, time_ms};
@@ -18,11 +21,28 @@ pub(super) struct Source<'a> {
     pub(super) server: Endpoint<'a>,
     /// Whether it knows PEXPIRETIME.
     has_deadlines: bool,
+    /// The databases in which hash fields expire; `None` if it does not allow INFO.
+    with_field_deadlines: Option<BTreeSet<u32>>,
 }
 
 impl<'a> Source<'a> {
     pub(super) fn new(server: Endpoint<'a>, info: &Info) -> Self {
-        Self { server, has_deadlines: info.version().is_some_and(|version| version >= (7, 0)) }
+        let databases = info.databases().into_keys().filter(|database| info.has_expiring_fields(*database));
+        Self {
+            server,
+            has_deadlines: info.version().is_some_and(|version| version >= (7, 0)),
+            with_field_deadlines: info.is_complete().then(|| databases.collect()),
+        }
+    }
+
+    /// Whether hash fields may expire in the selected database. Without INFO, it tries to read a deadline in `hash`.
+    pub(super) async fn may_lose_fields(&mut self, hash: &Bytes) -> Result<bool, CopyError> {
+        if let Some(databases) = &self.with_field_deadlines {
+            return Ok(databases.contains(&self.server.database()));
+        }
+
+        let trial = deadlines_request(hash, [Bytes::new()].iter());
+        Ok(self.server.ask_if_allowed(trial, |_| Some(())).await?.is_some())
     }
 
     /// How far two readings of the same deadline may differ.
@@ -34,6 +54,14 @@ impl<'a> Source<'a> {
     pub(super) async fn describe(&mut self, keys: &[Bytes], unfit: &mut Findings) -> Result<Vec<Head>, CopyError> {
         let mut heads = self.heads_without_sizes(keys, unfit).await?;
         self.add_sizes(&mut heads).await?;
+        if let Some(hash) = heads.iter().find(|head| head.kind == Kind::Hash)
+            && self.may_lose_fields(&hash.key).await?
+        {
+            for head in &mut heads {
+                head.may_lose_fields = head.kind == Kind::Hash;
+            }
+        }
+
         heads.retain(|head| {
             let string_bytes = if head.kind == Kind::String { head.length } else { 0 };
             let Some(finding) = too_large(string_bytes.max(head.key.len() as u64)) else { return true };
@@ -91,7 +119,14 @@ impl<'a> Source<'a> {
                 after_ms => Some(origin_ms.saturating_add(after_ms)),
             };
             match kind_named(&name) {
-                Some(kind) => heads.push(Head { key: key.clone(), kind, deadline_ms, length: 0, memory_bytes: None }),
+                Some(kind) => heads.push(Head {
+                    key: key.clone(),
+                    kind,
+                    deadline_ms,
+                    may_lose_fields: false,
+                    length: 0,
+                    memory_bytes: None,
+                }),
                 None if name == "none" => {}
                 None => {
                     unfit.add(self.server.database(), key, &format!("has the type {} of a module", printable(&name)))

@@ -8,13 +8,14 @@
 //! | `contents`, `spool` | the selected keys of the backup, and their files |
 //! | `ledger` | the decisions, their lines and their counts |
 //! | `store` | plans and writes the keys of the store |
-//! | `redis_key`, `redis_plan`, `redis_write` | reads, plans and writes the Redis keys |
+//! | `redis_key`, `redis_fields`, `redis_plan`, `redis_write` | reads, plans and writes the Redis keys |
 //! | `redis_journal` | applies each Redis transaction exactly once |
 //! | `references` | holds back a queue whose jobs would lack their data |
 
 mod contents;
 mod ledger;
 mod options;
+mod redis_fields;
 mod redis_journal;
 mod redis_key;
 mod redis_plan;

@@ -7,8 +7,11 @@ use kv_service::latencies::{CallKind, Outcome};
 use kv_service::{AuditLine, AuditLog, SlowLine};
 use kv_store::protocol::Quoted;
 use redis_engine::topology::Entrance;
-use redis_engine::{AuditRecord, Auditing, Finished, Report, Reporting, RequestKind, SlowRequest, Usage, Verdict};
+use redis_engine::{
+    AuditRecord, Auditing, Finished, Report, Reporting, RequestKind, SlowRequest, UnknownCommand, Usage, Verdict,
+};
 use redis_gateway::ClientGuard;
+use tracing::warn;
 
 use crate::clients::Connection;
 use crate::clients::requests::{Logged, RequestLog};
@@ -33,6 +36,9 @@ pub(super) fn record(report: &Report, requests: &RequestLog) {
     }
     if let Some(log) = requests.logged.audit_log {
         report.audit.iter().for_each(|record| audit(record, log));
+    }
+    for UnknownCommand { name, address } in &report.unknown {
+        warn!("a Redis client at {address} has sent the unknown command {}", Quoted(name));
     }
 }
 

@@ -34,6 +34,10 @@ impl Id {
         self.0.checked_add(1).map(Self)
     }
 
+    pub(crate) fn previous(self) -> Option<Self> {
+        self.0.checked_sub(1).map(Self)
+    }
+
     /// Reads `5-1`, or `5` for `5-0`.
     pub(crate) fn parse(text: &[u8]) -> Result<Self> {
         Self::parse_with(text, 0)

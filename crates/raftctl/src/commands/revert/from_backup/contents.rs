@@ -10,6 +10,7 @@ use kv_store::Stamp;
 use kv_store::protocol::ImportedLease;
 use raftd_syntax::progress::Progress;
 use redis_state::Restoring;
+use redis_state::field_deadlines::Index;
 use redis_state::layout::{Head, Number, Region, full_name};
 
 use super::options::Options;
@@ -117,10 +118,12 @@ pub(super) struct RedisContents {
     /// How many keys and pairs the backup has, selected or not.
     pub(super) all_keys: usize,
     all_pairs: u64,
-    /// Each element and its value.
+    /// Each element and its value, and then each hash field that expires and its deadline.
     elements: Spool<2>,
     /// Where the elements of each collection lie, by its database and number.
     places: Vec<((u8, Number), Range<u64>)>,
+    /// The same for the deadlines of fields.
+    deadline_places: BTreeMap<(u8, Number), Range<u64>>,
     is_sorted: bool,
     databases: BTreeSet<u8>,
 }
@@ -133,6 +136,7 @@ impl RedisContents {
             all_pairs: 0,
             elements: Spool::new()?,
             places: Vec::new(),
+            deadline_places: BTreeMap::new(),
             is_sorted: true,
             databases: BTreeSet::new(),
         })
@@ -143,6 +147,11 @@ impl RedisContents {
         let rank = self.all_pairs;
         self.all_pairs += 1;
         let (first_byte, rest) = key.split_first()?;
+        // A field keeps its deadline even if the mistake has left that in place, as a rename does.
+        if let Some((Index::ByField, database)) = Index::at(*first_byte) {
+            return self.add_field_deadline(database, rest, value);
+        }
+
         let (region, database) = Region::at(*first_byte)?;
         let key_number = self.all_keys;
         self.all_keys += usize::from(region == Region::Heads);
@@ -177,6 +186,26 @@ impl RedisContents {
             Region::Heads | Region::Deadlines | Region::Receipts => {}
         }
         Some(())
+    }
+
+    /// These follow the elements of all databases, so the places are sorted by now.
+    fn add_field_deadline(&mut self, database: u8, key: &[u8], deadline: &[u8]) -> Option<()> {
+        let (number, field) = Number::split(key)?;
+        self.find(database, number)?;
+
+        let start = self.elements.size_bytes;
+        self.elements.push([field, deadline]);
+        self.deadline_places.entry((database, number)).or_insert(start..start).end = self.elements.size_bytes;
+        Some(())
+    }
+
+    pub(super) fn has_field_deadlines(&self) -> bool {
+        !self.deadline_places.is_empty()
+    }
+
+    /// `None` unless it is a hash in which fields expire.
+    pub(super) fn field_deadlines_of(&self, database: u8, head: Head) -> Option<Records<'_, 2>> {
+        Some(self.elements.records(self.deadline_places.get(&(database, head.number?))?.clone()))
     }
 
     fn find(&self, database: u8, number: Number) -> Option<usize> {

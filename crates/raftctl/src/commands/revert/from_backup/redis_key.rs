@@ -9,6 +9,7 @@ use redis_state::layout::{Head, Kind, full_name};
 use super::contents::{Contents, Extent};
 use super::ledger::Decision;
 use super::options::{End, Options};
+use super::redis_fields::FieldDeadlines;
 use super::spool::Records;
 use crate::commands::redis_copy::piece::Piece;
 use crate::commands::redis_copy::stream::{Counters, Entry, Group, Pending};
@@ -32,6 +33,9 @@ pub(super) struct RedisKey<'a> {
     /// A string that is not in chunks.
     short_string: Option<Bytes>,
     elements: Records<'a, 2>,
+    field_deadlines: Option<FieldDeadlines<'a>>,
+    /// Whether it is a hash whose fields have all expired.
+    is_emptied: bool,
 }
 
 /// The selected keys, in the order of the backup.
@@ -56,18 +60,23 @@ impl<'a> RedisKeys<'a> {
 
         let unknown = || options.source.error("it has a Redis key of an unknown type; upgrade raftctl");
         let (head, string) = Head::decode(&stored).ok_or_else(unknown)?;
-        let renewed_ms =
-            options.ttl_ms.filter(|_| head.has_expired(now_ms)).map(|ttl_ms| now_ms.saturating_add_unsigned(ttl_ms));
-        Ok(RedisKey {
+        let renewed_ms = options.ttl_ms.map(|ttl_ms| now_ms.saturating_add_unsigned(ttl_ms));
+        let field_deadlines = contents.redis.field_deadlines_of(database, head);
+        let mut key = RedisKey {
             number,
             has_shrunk,
             database: options.into_database.unwrap_or(database),
             name,
             kind: head.kind,
-            deadline_ms: renewed_ms.or(head.deadline_ms),
+            deadline_ms: renewed_ms.filter(|_| head.has_expired(now_ms)).or(head.deadline_ms),
             short_string: head.number.is_none().then(|| stored.slice_ref(string)),
             elements: contents.redis.elements_of(database, head),
-        })
+            field_deadlines: field_deadlines.map(|records| FieldDeadlines { records, now_ms, renewed_ms }),
+            is_emptied: false,
+        };
+
+        key.is_emptied = key.has_field_deadlines() && key.length()? == 0;
+        Ok(key)
     }
 }
 
@@ -88,7 +97,21 @@ impl<'a> RedisKey<'a> {
     }
 
     pub(super) fn has_expired(&self, now_ms: i64) -> bool {
-        self.deadline_ms.is_some_and(|deadline_ms| deadline_ms < now_ms)
+        self.is_emptied || self.deadline_ms.is_some_and(|deadline_ms| deadline_ms < now_ms)
+    }
+
+    pub(super) const fn has_field_deadlines(&self) -> bool {
+        self.field_deadlines.is_some()
+    }
+
+    /// How many fields of a hash with deadlines are left after this time.
+    pub(super) fn fields_after(&self, time_ms: i64) -> Result<i64, CommandError> {
+        let mut count = 0;
+        let mut pages = self.pages();
+        while let Some(Piece::ExpiringFields(fields)) = pages.next()? {
+            count += fields.iter().filter(|field| field.deadline_ms.is_none_or(|at_ms| at_ms > time_ms)).count();
+        }
+        Ok(count as i64)
     }
 
     /// `None` unless it is merged. Elements that were to expire would outlast their deadline in another key, and a stream takes no
@@ -99,6 +122,10 @@ impl<'a> RedisKey<'a> {
 
     /// The bytes of a string, or the elements of a collection.
     pub(super) fn length(&self) -> Result<i64, CommandError> {
+        if let Some(deadlines) = &self.field_deadlines {
+            return self.fields_after(deadlines.now_ms);
+        }
+
         let mut length = self.short_string.as_ref().map_or(0, Bytes::len);
         let mut elements = self.elements.clone();
         while let Some([element, value]) = elements.next()? {
@@ -123,7 +150,7 @@ impl<'a> RedisKey<'a> {
 
     /// The elements of a collection; of a stream, only the entries.
     pub(super) fn pages(&self) -> Pages<'a> {
-        Pages { kind: self.kind, elements: self.elements.clone() }
+        Pages { kind: self.kind, elements: self.elements.clone(), field_deadlines: self.field_deadlines.clone() }
     }
 
     /// The rest of a stream.
@@ -163,6 +190,7 @@ impl<'a> RedisKey<'a> {
 pub(super) struct Pages<'a> {
     kind: Kind,
     elements: Records<'a, 2>,
+    field_deadlines: Option<FieldDeadlines<'a>>,
 }
 
 impl Pages<'_> {
@@ -172,7 +200,10 @@ impl Pages<'_> {
         Ok(Some(match self.kind {
             Kind::String => return Ok(None),
             Kind::List => Piece::Elements(pairs.into_iter().map(|[_, element]| element).collect()),
-            Kind::Hash => Piece::Fields(pairs),
+            Kind::Hash => match &mut self.field_deadlines {
+                Some(deadlines) => Piece::ExpiringFields(deadlines.join(pairs)?),
+                None => Piece::Fields(pairs),
+            },
             Kind::Set => Piece::Members(pairs.into_iter().map(|[member, _]| member).collect()),
             Kind::SortedSet => Piece::Scores(pairs.iter().filter_map(|[element, _]| scored_member(element)).collect()),
             Kind::Stream => Piece::Entries(pairs.iter().filter_map(entry).collect()),
@@ -183,8 +214,9 @@ impl Pages<'_> {
     pub(super) fn starts(mut self) -> Result<Vec<Self>, CommandError> {
         let mut starts = Vec::new();
         while !self.elements.unread.is_empty() {
-            starts.push(Self { kind: self.kind, elements: self.elements.bookmark() });
-            next_page(&mut self.elements)?;
+            let field_deadlines = self.field_deadlines.as_ref().map(FieldDeadlines::bookmark);
+            starts.push(Self { kind: self.kind, elements: self.elements.bookmark(), field_deadlines });
+            self.next()?;
         }
         Ok(starts)
     }

@@ -43,6 +43,10 @@ pub(super) async fn plan(
     }
     let tally = SharedTally::default();
     let mut cluster = Endpoint::of_cluster(session, &tally).await?;
+    if contents.redis.has_field_deadlines() && !cluster.can_expire_fields().await? {
+        return Err(options.source.error("it has hash fields that expire, which needs feature level 7"));
+    }
+
     let now_ms = cluster.time_ms().await?;
     let first_key = RedisKeys::new(contents, options).next(now_ms)?;
     let journal = RedisJournal::read(&mut cluster, options, contents, &first_key).await?;
@@ -99,7 +103,7 @@ fn risks_of(key: &RedisKey<'_>, decision: Decision, options: &Options) -> impl I
         (Risk::Queues, key.may_be_queue() || key.kind == Kind::Set),
         (Risk::UnmergedQueues, key.may_be_queue() && decision == Decision::Set && options.merge_at.is_none()),
         (Risk::OverwrittenCollections, key.kind != Kind::String && decision == Decision::Overwrite),
-        (Risk::UnknownLocks, key.deadline_ms.is_some()),
+        (Risk::UnknownLocks, key.deadline_ms.is_some() || key.has_field_deadlines()),
     ];
     risks.into_iter().filter_map(|(risk, applies)| applies.then_some(risk))
 }
@@ -155,7 +159,7 @@ async fn compare(cluster: &mut Endpoint<'_>, keys: &[RedisKey<'_>]) -> Result<Ve
         let mut rank = 0;
         while probes.may_be_equal(place)
             && let Some(piece) = pages.next()?
-            && let Some(probe) = probe_of(key, &piece, &mut rank)
+            && let Some(probe) = probe_of(key, &piece.without_deadlines(), &mut rank)
         {
             probes.push(place, probe).await?;
         }

@@ -19,6 +19,7 @@ use super::redis_key::{RedisKey, RedisKeys};
 use super::redis_plan::RedisPlan;
 use super::references::hold_dangling_queues;
 use crate::commands::redis_copy::endpoint::Endpoint;
+use crate::commands::redis_copy::fields::Field;
 use crate::commands::redis_copy::head::length_request;
 use crate::commands::redis_copy::link::{Request, integer, strings};
 use crate::commands::redis_copy::piece::{Piece, chunked};
@@ -196,7 +197,12 @@ impl Writer<'_, '_> {
     /// The mistake may have been repeated meanwhile.
     async fn check_whole(&mut self, key: &RedisKey<'_>, temporary: &Bytes) -> Result<(), CommandError> {
         self.flush_with(temporary).await?;
-        if self.cluster.ask(length_request(key.kind, temporary), integer).await? == key.length()? {
+        let found = self.cluster.ask(length_request(key.kind, temporary), integer).await?;
+
+        // Fields may have expired since they were written.
+        let written = key.length()?;
+        let least = if key.has_field_deadlines() { key.fields_after(self.cluster.time_ms().await?)? } else { written };
+        if (least..=written).contains(&found) {
             return Ok(());
         }
         Err(CommandError::new(FailureKind::Conflict, format!("another client has changed {}", printable(temporary))))
@@ -298,6 +304,8 @@ impl Writer<'_, '_> {
 fn merging_requests(name: &Bytes, piece: Piece, end: End, present: &mut Multiset) -> Vec<Request> {
     if let Piece::Fields(fields) = &piece {
         fields.iter().map(|field| Request::on("HSETNX", name).all(field)).collect()
+    } else if let Piece::ExpiringFields(fields) = &piece {
+        fields.iter().map(|field| merging_request(name, field)).collect()
     } else if let Piece::Scores(scores) = &piece {
         let pairs = scores.iter().map(|(member, score)| [format_double(*score).into(), member.clone()]);
         chunked(&Request::on("ZADD", name).text("NX"), pairs)
@@ -306,6 +314,16 @@ fn merging_requests(name: &Bytes, piece: Piece, end: End, present: &mut Multiset
         chunked(&Request::on(if end == End::Left { "LPUSH" } else { "RPUSH" }, name), missing.map(|element| [element]))
     } else {
         piece.writes(name)
+    }
+}
+
+/// A field that exists keeps its deadline too, or stays without one.
+fn merging_request(key: &Bytes, Field { name, value, deadline_ms }: &Field) -> Request {
+    const SCRIPT: &str = "if redis.call('HSETNX', KEYS[1], ARGV[1], ARGV[2]) == 1 then \
+                          redis.call('HPEXPIREAT', KEYS[1], ARGV[3], 'FIELDS', 1, ARGV[1]) end";
+    match deadline_ms {
+        Some(deadline_ms) => Request::new("EVAL").text(SCRIPT).text(1).all([key, name, value]).text(deadline_ms),
+        None => Request::on("HSETNX", key).all([name, value]),
     }
 }
 

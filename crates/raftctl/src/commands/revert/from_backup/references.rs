@@ -63,7 +63,7 @@ impl MissingFields {
 
     async fn add_those_of(&mut self, cluster: &mut Endpoint<'_>, key: &RedisKey<'_>) -> Result<(), CommandError> {
         let mut pages = key.pages();
-        while let Some(Piece::Fields(fields)) = pages.next()? {
+        while let Some(Piece::Fields(fields)) = pages.next()?.map(Piece::without_deadlines) {
             if self.lookups.len() >= PIPELINE_FIELDS || cluster.database() != u32::from(key.database) {
                 self.look_up(cluster).await?;
                 cluster.select(key.database.into()).await?;

@@ -72,20 +72,41 @@ impl<const N: usize> Records<'_, N> {
         Ok(Some(fields))
     }
 
+    /// Takes the next record if it is wanted.
+    pub(super) fn next_if(
+        &mut self,
+        is_wanted: impl FnOnce(&[Bytes; N]) -> bool,
+    ) -> Result<Option<[Bytes; N]>, CommandError> {
+        let mut ahead = self.clone();
+        let record = ahead.next()?.filter(is_wanted);
+        if record.is_some() {
+            *self = ahead;
+        } else {
+            // Else each call would read it from the file again.
+            self.fill((ahead.unread.start - self.unread.start) as usize)?;
+        }
+        Ok(record)
+    }
+
     /// The same place without the memory of the buffer.
     pub(super) fn bookmark(&self) -> Self {
         Self { buffer: Bytes::new(), ..self.clone() }
     }
 
     fn take(&mut self, length: usize) -> Result<Bytes, CommandError> {
+        self.fill(length)?;
+        self.unread.start += length as u64;
+        Ok(self.buffer.split_to(length))
+    }
+
+    fn fill(&mut self, length: usize) -> Result<(), CommandError> {
         if self.buffer.len() < length {
             let left_bytes = (self.unread.end - self.unread.start).min(BUFFER_BYTES as u64);
             let mut buffer = vec![0; length.max(left_bytes as usize)];
             self.file.read_exact_at(&mut buffer, self.unread.start).map_err(failure)?;
             self.buffer = buffer.into();
         }
-        self.unread.start += length as u64;
-        Ok(self.buffer.split_to(length))
+        Ok(())
     }
 }
 
