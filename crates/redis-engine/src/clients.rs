@@ -7,12 +7,13 @@
 //! | `parcel`, `outbox` | the replies of a round for one connection; all connections, and their replies |
 //! | `postponed` | whose request must run again |
 //! | `channels` | who has subscribed to what |
-//! | `watches` | who has sent `WATCH` for which key |
+//! | `watches`, `early_changes` | who has sent `WATCH` for which key; what has changed before a watcher was resumed |
 //! | `tracking` | who may have cached which key |
 //! | `waiters` | who is blocked on which key, and until when |
 
 mod channels;
 mod client;
+mod early_changes;
 mod incoming;
 mod outbox;
 mod outgoing;

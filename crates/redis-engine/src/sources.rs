@@ -26,7 +26,7 @@ pub(crate) struct Sources {
     stored_bytes: usize,
     /// Those of `EVAL` that are stored, the oldest first, with their sizes.
     recent: VecDeque<(Digest, usize)>,
-    /// Those that the present request has added to the cache.
+    /// Those that the present request has brought.
     new: Vec<Digest>,
 }
 
@@ -69,6 +69,7 @@ impl Sources {
     }
 
     pub(crate) fn cache(&mut self, digest: Digest, source: &[u8]) {
+        self.new.push(digest);
         if self.cached.contains_key(&digest) {
             return;
         }
@@ -80,7 +81,6 @@ impl Sources {
         }
         self.cached.insert(digest, Bytes::copy_from_slice(source));
         self.order.push_back(digest);
-        self.new.push(digest);
     }
 
     pub(crate) fn take_new(&mut self) -> Option<Digest> {
@@ -89,13 +89,12 @@ impl Sources {
 
     /// Stores a cached script, in place of the oldest such ones. Returns whether that has changed anything.
     pub(crate) fn store_for_a_while(&mut self, db: &mut Db, digest: Digest) -> bool {
-        let is_stored = db.tree().get(&key(digest)).is_some();
+        let is_stored = [recent_key, key].iter().any(|key_of| db.tree().get(&key_of(digest)).is_some());
         let source = self.cached.get(&digest).filter(|source| !is_stored && source.len() <= MAX_RECENT_BYTES);
         let Some(source) = source else { return false };
 
-        if db.draft.put(&recent_key(digest), source) {
-            self.recent.push_back((digest, source.len()));
-        }
+        db.draft.put(&recent_key(digest), source);
+        self.recent.push_back((digest, source.len()));
 
         let mut total_bytes: usize = self.recent.iter().map(|(_, size_bytes)| size_bytes).sum();
         while (self.recent.len() > MAX_RECENT || total_bytes > MAX_RECENT_BYTES)

@@ -136,7 +136,10 @@ impl Executor {
         let may_have_published = history.may_have_published(ticket);
         let mut replay = Replay { saved: ticket.saved.clone(), may_have_published, ..Replay::default() };
 
-        for record in history.missing_steps(ticket)? {
+        let is_watching = Profile::of(&ticket.saved)?.is_some_and(|profile| profile.is_watching());
+        let doubt = if is_watching { Some(ticket.heard) } else { ticket.doubt };
+
+        for record in history.missing_steps(ticket, doubt)? {
             replay.replies.extend_from_slice(record.replies);
             replay.edits.extend_from_slice(&record.checkpoint.edits);
             replay.closes |= record.closes;
@@ -190,7 +193,8 @@ impl Executor {
     #[doc(hidden)]
     pub fn handle_lost(&mut self, id: ClientId) {
         if let Some(session) = self.session_of(id).filter(|_| !self.server.stage.has_ended()) {
-            // Its last step needs its client.
+            // Its last step needs its client, and must say that nobody watches its keys any more.
+            self.server.watches.abandon(id);
             self.hold(Batch::KeepOpen);
             if self.resuming.is_allowed {
                 self.server.receipts.orphan(id, session, self.server.clock.monotonic());

@@ -9,9 +9,12 @@ use serde::{Deserialize, Serialize};
 use super::Server;
 use crate::clients::{Client, Replies, Rights, Scope, Subscription, Tracker, Transaction};
 use crate::closures::Reason;
-use crate::db::DATABASES;
+use crate::db::{DATABASES, Key};
 use crate::environment::ClientId;
 use crate::sessions::{Edit, Saved};
+
+/// Each `WATCH` sends the profile again, so larger watches end with their epoch.
+const MAX_WATCHED_BYTES: usize = 64 << 10;
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Profile {
@@ -25,9 +28,20 @@ pub(crate) struct Profile {
     names: [Bytes; 3],
     /// Whether its transaction has failed, if it has one.
     transaction: Option<bool>,
-    is_watching: bool,
+    watching: Watching,
     is_monitor: bool,
     tracking: Option<Tracking>,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+enum Watching {
+    Nothing,
+    Failed,
+    /// Each has its database, its name, and whether it existed. A change in this epoch leaves a record for the session.
+    Keys {
+        epoch: u64,
+        keys: Vec<(u8, Bytes, bool)>,
+    },
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -53,6 +67,11 @@ impl Profile {
         }
     }
 
+    /// Whether the writes of others may have left records for its session.
+    pub(crate) const fn is_watching(&self) -> bool {
+        !matches!(self.watching, Watching::Nothing)
+    }
+
     /// Whether even a command for data can change it.
     fn is_transient(&self) -> bool {
         let has_opted = self.tracking.as_ref().is_some_and(|tracking| tracking.has_opted);
@@ -63,6 +82,15 @@ impl Profile {
 impl Server {
     /// Passes the profiles that this round has changed on to their sessions.
     pub(crate) fn update_profiles(&mut self) {
+        // The failure of a watch is committed together with its cause.
+        for id in self.watches.take_newly_outdated() {
+            if self.clients.all.get(&id).is_some_and(|client| client.trail.is_some()) {
+                self.db.draft.promise_note();
+                self.clients.note_write(id);
+                self.clients.unprofiled.insert(id);
+            }
+        }
+
         for id in std::mem::take(&mut self.clients.unprofiled) {
             let Some(profile) = self.clients.all.get(&id).map(|client| self.profile(id, client)) else { continue };
             let Some(trail) = self.clients.all.get_mut(&id).and_then(|client| client.trail.as_mut()) else { continue };
@@ -92,10 +120,27 @@ impl Server {
             replies: client.replies,
             names: [&client.name, &client.library_name, &client.library_version].map(Bytes::clone),
             transaction: client.transaction.as_ref().map(|transaction| transaction.has_failed),
-            is_watching: self.watches.has_any_of(id),
+            watching: self.watching(id),
             is_monitor: self.monitors.clients.contains(&id),
             tracking,
         }
+    }
+
+    fn watching(&self, id: ClientId) -> Watching {
+        let Some(watched) = self.watches.unchanged_keys(id) else { return Watching::Failed };
+
+        let mut keys = Vec::new();
+        let mut size_bytes = 0;
+        for (key, existed) in watched {
+            size_bytes += size_of::<Key>() + key.name.len();
+            // On a full disk, the executor may have no epoch of its own.
+            if size_bytes > MAX_WATCHED_BYTES || self.db.is_disk_full {
+                return Watching::Failed;
+            }
+            keys.push((key.database, key.name.clone(), *existed));
+        }
+
+        if keys.is_empty() { Watching::Nothing } else { Watching::Keys { epoch: self.db.draft.sealed().epoch, keys } }
     }
 
     /// Adds a client as an earlier executor has left it, and sends it the `replies` that it has not got.
@@ -137,9 +182,17 @@ impl Server {
             let queued_from = (!has_failed).then_some(needed_from);
             Transaction { has_failed, queued_from, ..Transaction::default() }
         });
-        if profile.is_watching {
-            self.watches.outdate(id);
+
+        match profile.watching {
+            Watching::Nothing => {}
+            Watching::Keys { epoch, keys } if epoch + 1 == self.db.draft.sealed().epoch => {
+                for (database, name, existed) in keys {
+                    self.watches.take_over(id, Key { database, name }, existed);
+                }
+            }
+            Watching::Keys { .. } | Watching::Failed => self.watches.outdate(id),
         }
+        self.clients.unprofiled.insert(id);
 
         if let Some(Tracking { scope, prefixes, redirect, ignores_own_writes, has_opted }) = profile.tracking {
             let rights = Rights::of(&client.user);

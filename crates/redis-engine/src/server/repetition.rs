@@ -50,12 +50,14 @@ impl Server {
     /// Stores the new scripts of the request. Libraries send a script once on each connection, and then only its digest.
     pub(crate) fn store_new_scripts(&mut self) {
         while let Some(digest) = self.sources.take_new() {
-            let may_store = self.db.draft.allows_sessions() && !self.is_full();
-            let trail = self.client().trail.as_mut().filter(|trail| trail.stored_scripts < MAX_STORED_SCRIPTS);
-            let Some(trail) = trail.filter(|_| may_store) else { continue };
-            trail.stored_scripts += 1;
+            let may_store = !self.is_full();
+            let trail = self.clients.all.get_mut(&self.sender).and_then(|client| client.trail.as_mut());
+            let Some(trail) = trail.filter(|trail| may_store && trail.stored_scripts < MAX_STORED_SCRIPTS) else {
+                continue;
+            };
 
             if self.sources.store_for_a_while(&mut self.db, digest) {
+                trail.stored_scripts += 1;
                 self.db.last_writes.note_write_of_all_keys(self.db.open_part());
                 self.clients.hold_for_everything(self.sender);
             }

@@ -121,7 +121,7 @@ pub struct Ticket {
     pub(crate) saved: Saved,
     /// All its input so far.
     pub(crate) received_bytes: u64,
-    /// It has got the messages that were published before this batch.
+    /// It has got all that the requests of others up to this batch have meant for it.
     pub(crate) heard: Point,
     /// Unanswered input may have run, but only in batches after this one.
     pub(crate) doubt: Option<Point>,

@@ -71,9 +71,9 @@ impl History {
         ticket.doubt.is_some_and(|doubt| self.quiet_since.is_none_or(|since| since > doubt))
     }
 
-    /// The committed steps that a session has not got, in order.
-    pub(crate) fn missing_steps(&self, ticket: &Ticket) -> Result<Vec<Record<'_>>, Reason> {
-        let Some(doubt) = ticket.doubt else { return Ok(Vec::new()) };
+    /// The committed steps that a session has not got, in order. They can only be in batches after `doubt`.
+    pub(crate) fn missing_steps(&self, ticket: &Ticket, doubt: Option<Point>) -> Result<Vec<Record<'_>>, Reason> {
+        let Some(doubt) = doubt else { return Ok(Vec::new()) };
         if self.complete_after.is_none_or(|complete_after| complete_after > doubt) {
             return Err(Reason::UNKNOWN_OUTCOME);
         }

@@ -135,10 +135,12 @@ fn a_batch_that_a_large_deletion_has_split_is_not_repeated() {
 }
 
 #[test]
-fn a_client_keeps_its_id_and_its_scripts_and_loses_its_watches() {
+fn a_client_keeps_its_id_and_its_scripts_from_before_the_level_rose() {
     let mut rig = Rig::with_connections(1);
+    rig.state.set_feature_level(6);
     assert_eq!(rig.ask(0, "CLIENT ID; EVAL \"return 1\" 0"), ":1 :1");
-    rig.ask(0, "WATCH n");
+    rig.state.set_feature_level(7);
+    rig.ask(0, "PING");
     for _ in 0..2 {
         rig.crash();
         rig.resume(0);
@@ -146,9 +148,46 @@ fn a_client_keeps_its_id_and_its_scripts_and_loses_its_watches() {
     }
 
     assert_eq!(rig.ask(0, "CLIENT ID; EVALSHA e0e1f9fabfc9d4800c877a703b823ac0578ff8db 0"), ":1 :1");
-    assert_eq!(rig.ask(0, "MULTI; EXEC; MULTI; EXEC"), "+OK *-1 +OK *0");
     rig.connect();
     assert_eq!(rig.ask(1, "CLIENT KILL ID 1"), ":1");
+}
+
+/// arq takes a failed `EXEC` for proof that its job exists already.
+#[test]
+fn a_watch_fails_only_if_its_key_has_changed_before_or_after_the_failure() {
+    let cases = [("SET other 1", "*0"), ("SET k 1", "*-1"), ("SET new 1; DEL new", "*-1"), ("SWAPDB 0 1", "*-1")];
+    for ((write, expected), is_before) in cases.into_iter().flat_map(|case| [(case, true), (case, false)]) {
+        let mut rig = Rig::with_connections(2);
+        rig.ask(0, "SET k 1; COPY k k DB 1; WATCH k new; MULTI");
+        rig.hand_over();
+        assert_eq!([rig.resume(0), rig.resume(1)], ["", ""]);
+
+        rig.connections[0].is_deaf = true;
+        rig.ask(1, if is_before { write } else { "PING" });
+        rig.crash();
+        rig.resume(1);
+        rig.ask(1, if is_before { "PING" } else { write });
+
+        rig.resume(0);
+        assert_eq!(rig.ask(0, "EXEC"), expected, "{write}, {is_before}");
+    }
+}
+
+#[test]
+fn a_watch_that_no_executor_has_kept_for_a_while_fails() {
+    let lose_link = |rig: &mut Rig| rig.executor.handle_lost(rig.connections[0].id);
+    for interrupt in [Rig::crash, lose_link] {
+        let mut rig = Rig::with_connections(1);
+        rig.ask(0, "WATCH k");
+        rig.connections[0].is_deaf = true;
+        interrupt(&mut rig);
+        rig.connect();
+        rig.ask(1, "SET k 1");
+
+        rig.crash();
+        rig.resume(0);
+        assert_eq!(rig.ask(0, "MULTI; EXEC; MULTI; EXEC"), "+OK *-1 +OK *0");
+    }
 }
 
 #[test]

@@ -39,7 +39,7 @@ pub(super) enum Role {
     /// It reads the probes after each write to them.
     Prober,
     Subscriber,
-    /// It reads one key, with tracking.
+    /// It reads one key with tracking, and watches it from one pipeline to the next.
     Cacher,
     /// It reads all strings and the list of jobs, at the end of the run.
     Auditor,
@@ -85,6 +85,9 @@ pub(super) enum Call {
     Subscribe,
     Publish(i64),
     CachedRead,
+    /// The same key right after `WATCH`, and in the transaction.
+    WatchedRead,
+    GuardedRead,
     Push(i64),
     Pop,
     List,
@@ -107,7 +110,14 @@ impl Call {
             }
             Self::Push(job) => world.checkers.redis_jobs.refused(job),
             Self::Status | Self::Drain(_) | Self::Deletion | Self::Pop => {}
-            Self::Probe(_) | Self::List | Self::Hello | Self::Subscribe | Self::Publish(_) | Self::CachedRead => {
+            Self::Probe(_)
+            | Self::WatchedRead
+            | Self::GuardedRead
+            | Self::List
+            | Self::Hello
+            | Self::Subscribe
+            | Self::Publish(_)
+            | Self::CachedRead => {
                 return None;
             }
         }
@@ -125,6 +135,14 @@ impl Pipeline<'_> {
     pub(super) fn add(&mut self, words: &[&str], call: Call) {
         encode_request(words, self.bytes);
         self.calls.push(call);
+    }
+
+    fn add_watch(&mut self) {
+        self.add(&["MULTI"], Call::Status);
+        self.add(&["GET", "cached"], Call::Status);
+        self.add(&["EXEC"], Call::GuardedRead);
+        self.add(&["WATCH", "cached"], Call::Status);
+        self.add(&["GET", "cached"], Call::WatchedRead);
     }
 
     fn add_drain(&mut self, first: i64) {
@@ -185,6 +203,7 @@ impl Redis {
         }
         if is_first && matches!(role, Role::Cacher) {
             self.cached = None;
+            self.watched = None;
             pipeline.add(&["HELLO", "3"], Call::Hello);
             pipeline.add(&["CLIENT", "TRACKING", "ON"], Call::Status);
         }
@@ -195,6 +214,7 @@ impl Redis {
             let (slot, value) = (self.random.index(SLOTS), self.last_value);
             match (role, self.random.below(17)) {
                 (Role::Subscriber, _) => pipeline.add(&["PING"], Call::Status),
+                (Role::Cacher, ..8) => pipeline.add_watch(),
                 (Role::Cacher, _) => pipeline.add(&["GET", "cached"], Call::CachedRead),
                 (Role::Writer, 14) => pipeline.add(&["SET", "cached", &value.to_string()], Call::Status),
                 (Role::Writer, 15..) => {
@@ -294,7 +314,9 @@ impl Redis {
                 return (replies.iter().filter(|reply| **reply == elements).count() == DRAIN_READS).then_some(());
             }
             (Call::Probe(question), _) => question.check(world, reply)?,
-            (Call::Hello, Reply::Map(_)) => {}
+            (Call::Hello, Reply::Map(_)) | (Call::GuardedRead, Reply::Null) => {}
+            (Call::WatchedRead, Reply::Bulk(_) | Reply::Null) => self.watched = Some(reply.clone()),
+            (Call::GuardedRead, Reply::Array(values)) => self.check_watch(world, values.first()?),
             (Call::Subscribe, Reply::Push(_)) => world.checkers.redis_messages.begin_anew(),
             (Call::Publish(message), Reply::Integer(_)) => world.checkers.redis_messages.acknowledged(message),
             (Call::CachedRead, Reply::Bulk(_) | Reply::Null) => self.cache(world, reply),

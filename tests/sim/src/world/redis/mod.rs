@@ -90,6 +90,8 @@ pub(crate) struct Redis {
     prober: Prober,
     /// What the client that caches has read, until it is invalidated.
     cached: Option<Reply>,
+    /// What it has read after its last `WATCH`.
+    watched: Option<Reply>,
     last_connection: u64,
     last_value: i64,
     /// Whether the list of jobs was read after all workers had left.
@@ -107,6 +109,7 @@ impl Redis {
             clients: clients::all(),
             prober: Prober::default(),
             cached: None,
+            watched: None,
             last_connection: 0,
             last_value: 0,
             is_audited: false,

@@ -1,4 +1,4 @@
-//! The clients that get something unasked: one subscribes to a channel, and one caches a key.
+//! The clients that get something unasked: one subscribes to a channel, and one caches and watches a key.
 
 use redis_resp::Reply;
 
@@ -8,6 +8,7 @@ use crate::coverage::Count;
 use crate::world::World;
 
 const EACH_MESSAGE_ONCE: &str = "A Redis subscriber gets each message once";
+const WATCH_HOLDS: &str = "A Redis transaction fails if a watched key has changed";
 const NO_STALE_CACHE: &str = "A Redis client learns when its cache is stale";
 
 impl Redis {
@@ -28,6 +29,12 @@ impl Redis {
             _ => return false,
         }
         true
+    }
+
+    pub(super) fn check_watch(&mut self, world: &mut World, value: &Reply) {
+        if let Some(watched) = self.watched.take().filter(|watched| watched != value) {
+            world.require_property(WATCH_HOLDS, Err(format!("{watched:?} has become {value:?}")));
+        }
     }
 
     pub(super) fn cache(&mut self, world: &mut World, value: &Reply) {
