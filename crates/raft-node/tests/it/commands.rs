@@ -193,12 +193,7 @@ fn response_to_an_earlier_incarnation_is_ignored() {
     cluster.deliver(link_with(&cluster, is_forward));
     cluster.crash(follower);
     cluster.start(follower);
-    while cluster.replica(follower).leader() != Some(leader) {
-        if !cluster.step() {
-            let later = cluster.now.after(Duration::from_secs(1));
-            cluster.pass_time_to(later);
-        }
-    }
+    assert!(cluster.step_until(|cluster| cluster.replica(follower).leader() == Some(leader)));
     // The second is in flight when the reply to the first arrives.
     let second = cluster.propose(follower);
     let to_hold = link_with(&cluster, is_forward);

@@ -72,11 +72,7 @@ fn a_candidate_knows_of_a_forgotten_vote() {
 
     cluster.crash(cluster.leader());
     let winner = |cluster: &Cluster| both.iter().position(|id| cluster.replica(*id).leader() == Some(*id));
-    while winner(&cluster).is_none() {
-        if !cluster.step() {
-            cluster.pass_time_to(cluster.next_wakeup().unwrap());
-        }
-    }
+    assert!(cluster.step_until(|cluster| winner(cluster).is_some()));
 
     let winner = winner(&cluster).unwrap();
     let forgotten = start_on(&mut cluster, both[1 - winner], copies[1 - winner].clone(), both[winner]);

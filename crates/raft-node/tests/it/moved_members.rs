@@ -114,6 +114,24 @@ fn member_can_move_again_right_after_it_was_found() {
 }
 
 #[test]
+fn removed_server_takes_hints_from_those_that_count_it_as_a_member_again() {
+    let mut cluster = Cluster::formed(3, 10);
+    let removed = cluster.leader();
+    let from = cluster.running(cluster.follower()).identity;
+    cluster.change(removed, MemberRequest::Remove { id: removed });
+    assert!(
+        cluster
+            .run_until(|cluster| cluster.replica(removed).is_removed() && cluster.replica(removed).leader().is_none())
+    );
+
+    for (named, is_dialled) in [(from.id, false), (removed, true)] {
+        let members = vec![(named, address_of(named)), (n(4), elsewhere(n(4)))];
+        cluster.handle(removed, PeerEvent::Message { from, message: PeerMessage::Members { members } });
+        assert_eq!(cluster.running(removed).peers.contains_key(&n(4)), is_dialled);
+    }
+}
+
+#[test]
 fn address_of_another_clusters_server_is_refused_as_such() {
     let mut cluster = Cluster::formed(3, 6);
     let leader = cluster.leader();
@@ -168,11 +186,7 @@ fn founder_that_moves_before_it_has_formed_is_dialled_at_its_new_address() {
     let mut cluster = Cluster::stopped(3, 9);
     let (first, moved) = (n(1), n(3));
     cluster.start_all();
-    while cluster.replica(first).cluster().is_none() {
-        if !cluster.step() {
-            cluster.pass_time_to(cluster.now.after(Duration::from_secs(1)));
-        }
-    }
+    assert!(cluster.step_until(|cluster| cluster.replica(first).cluster().is_some()));
 
     cluster.crash(moved);
     cluster.program.advertised.insert(moved, elsewhere(moved));

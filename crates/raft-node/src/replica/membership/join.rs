@@ -153,6 +153,9 @@ impl Membership {
             self.joining.id_status = own.map_or(IdStatus::Free, |(_, address)| IdStatus::Taken(Some(address.clone())));
         }
 
+        // Its log may end before the entry that has added it again.
+        let may_be_member = !self.is_removed(shared) || members.iter().any(|(id, _)| *id == shared.id());
+
         if shared.seeks_members() {
             for (id, address) in members {
                 self.peers.note_member_address(id, address);
@@ -161,7 +164,7 @@ impl Membership {
             for (id, address) in members {
                 self.check_reported(shared, id, address);
             }
-        } else if shared.leader().is_none() && !self.is_joining(shared) && !self.is_removed(shared) {
+        } else if shared.leader().is_none() && !self.is_joining(shared) && may_be_member {
             self.note_hints(members);
         }
     }
