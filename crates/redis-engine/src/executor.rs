@@ -56,7 +56,7 @@ pub struct Actions {
 
 /// The [`Actions`] of an executor whose connections have sessions.
 #[derive(Debug)]
-pub struct Work {
+pub struct Round {
     /// See [`Actions::requests`].
     pub requests: Vec<Request>,
     /// For the connections, in this order.
@@ -264,13 +264,13 @@ impl Executor {
 
     /// Executes what has arrived, and returns the actions.
     pub fn flush(&mut self) -> Actions {
-        let Work { requests, dispatches, logins } = self.work();
+        let Round { requests, dispatches, logins } = self.work();
         Actions { requests, deliveries: dispatches.into_iter().map(|dispatch| dispatch.delivery).collect(), logins }
     }
 
     /// The same, with the notices for sessions.
     #[doc(hidden)]
-    pub fn work(&mut self) -> Work {
+    pub fn work(&mut self) -> Round {
         let start = self.server.clock.monotonic();
         self.server.activity.now = start;
         self.server.counters.note_round(start);
@@ -303,7 +303,7 @@ impl Executor {
             }
         }
         let requests = self.batches.take_requests(self.server.clock.monotonic());
-        Work { requests, dispatches: deliveries, logins: std::mem::take(&mut self.logins) }
+        Round { requests, dispatches: deliveries, logins: std::mem::take(&mut self.logins) }
     }
 
     /// Takes the connections that the executor has ended since the last call.

@@ -74,7 +74,7 @@ pub use environment::{Anybody, ClientId, Clock, Cluster, Peer, Right, Settings, 
 #[doc(hidden)]
 pub use environment::{Appearance, Host, Mode, Process};
 #[doc(hidden)]
-pub use executor::Work;
+pub use executor::Round;
 pub use executor::{Actions, Executor, Statistics};
 pub use limits::WINDOW_BYTES;
 #[doc(hidden)]

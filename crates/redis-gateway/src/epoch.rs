@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use redis_engine::{ClientId, Executor, Mode, Peer, Reason, Request, Settings, Statistics, User, Work};
+use redis_engine::{ClientId, Executor, Mode, Peer, Reason, Request, Round, Settings, Statistics, User};
 use redis_state::{Entry, Progress, State};
 use tokio::sync::watch;
 use tokio::task::{JoinSet, yield_now};
@@ -154,9 +154,9 @@ impl<N: Node> Epoch<N> {
         let mut timer = std::pin::pin!(sleep_until(Instant::now()));
         loop {
             self.executor.set_reporting(self.node.reporting());
-            let work = self.executor.work();
+            let round = self.executor.work();
             self.report_requests();
-            self.carry_out(work);
+            self.carry_out(round);
             self.report_statistics(self.executor.statistics());
             if self.executor.is_ready_to_hand_over() {
                 self.hold = None;
@@ -215,7 +215,7 @@ impl<N: Node> Epoch<N> {
         }
     }
 
-    fn carry_out(&mut self, Work { requests, dispatches, logins }: Work) {
+    fn carry_out(&mut self, Round { requests, dispatches, logins }: Round) {
         // Tasks start in the order of their creation. So the entries stay in order, and travel while the replies are written.
         for request in requests {
             let node = Rc::clone(&self.node);

@@ -14,7 +14,7 @@ use bytes::Bytes;
 use kv_service::RedisLease;
 use raft_core::{Raft, Term};
 use raft_node::Failure;
-use redis_engine::{Anybody, ClientId, Clock, Dispatch, Executor, Peer, Reason, Request, Settings, Work};
+use redis_engine::{Anybody, ClientId, Clock, Dispatch, Executor, Peer, Reason, Request, Round, Settings};
 use redis_state::{Entry, Progress};
 use tokio::sync::oneshot::{self, error::TryRecvError};
 
@@ -273,7 +273,7 @@ impl Redis {
             world.checkers.redis_messages.begin_anew();
         }
 
-        let Work { requests, dispatches, .. } = epoch.executor.work();
+        let Round { requests, dispatches, .. } = epoch.executor.work();
         world.coverage.add(Count::RedisDrained, if is_deposed { dispatches.len() as u64 } else { 0 });
         self.dispatch(world, epoch, dispatches);
         epoch.check_closures(world);
