@@ -100,7 +100,8 @@ impl World {
         disk: SimDisk,
     ) {
         let RecoveredServer { storage, snapshots, mut server, torn, damage } = recovered;
-        self.node_mut(node).lacks_files = false;
+        // A deleted snapshot leaves no trace if the log reaches back to the beginning.
+        let lacked_files = std::mem::take(&mut self.node_mut(node).lacks_files);
         let id = self.node(node).id;
         self.trace.line(self.now, || format!("{id} starts, incarnation {}", storage.incarnation().0));
 
@@ -113,7 +114,7 @@ impl World {
         }
         self.coverage.add(Count::RedisBatchRestored, server.replica().machine().redis().has_unfinished_batch().into());
         self.note_segments(node);
-        let has_lost = damage.is_some() | std::mem::take(&mut self.node_mut(node).may_be_mended);
+        let has_lost = damage.is_some() | lacked_files | std::mem::take(&mut self.node_mut(node).may_be_mended);
         self.note_corruption(node, storage.identity().disk, damage, server.replica().is_recovering());
         let verdict = self.checkers.levels.started(node, server.replica());
         self.require(
