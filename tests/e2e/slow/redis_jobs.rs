@@ -36,5 +36,15 @@ fn no_acknowledged_job_is_lost_while_leaders_are_killed() {
         last.store(0, Ordering::SeqCst);
         worker.join().unwrap()
     });
-    assert_eq!(done, (0..enqueued.into_inner()).collect());
+
+    // The job of a killed node waits for its worker to come back, so it may return after the end of the queue.
+    let mut missing: BTreeSet<u64> = (0..enqueued.into_inner()).filter(|job| !done.contains(job)).collect();
+    let mut worker = Redis::ready(&address);
+    let take_returned_job = || {
+        if let Ok(job) = insist(&mut worker, &address, "LPOP jobs").parse() {
+            missing.remove(&job);
+        }
+        missing.clone()
+    };
+    until(take_returned_job, BTreeSet::is_empty);
 }

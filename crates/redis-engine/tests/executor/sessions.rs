@@ -237,6 +237,23 @@ fn a_job_stays_with_a_worker_that_comes_back_and_only_with_that() {
 }
 
 #[test]
+fn the_job_of_a_lost_worker_outlasts_leaders_that_fail_while_they_wait_for_it() {
+    let mut rig = Rig::with_connections(2);
+    rig.ask(0, "RPUSH jobs a b");
+    rig.ask_in_vain(1, "BLPOP jobs 0");
+
+    for _ in 0..3 {
+        rig.crash();
+        rig.resume(0);
+        rig.advance(PATIENCE / 2);
+        assert_eq!(rig.ask(0, "LRANGE jobs 0 -1"), "*1 b");
+    }
+
+    rig.advance(PATIENCE / 2);
+    assert_eq!(rig.ask(0, "LRANGE jobs 0 -1"), "*2 a b");
+}
+
+#[test]
 fn caches_are_emptied_in_whatever_order_their_connections_come_back() {
     for order in [[0, 1, 2], [2, 1, 0]] {
         let mut rig = Rig::with_connections(3);
