@@ -9,32 +9,36 @@ use raftd_tests::{Cluster, Redis};
 
 const CONNECTIONS: u64 = 50;
 
-/// A connection that increments a key of its own until it ends.
-struct Counter {
+/// A connection that repeats a request until it ends. Each reply must be the next number.
+pub(crate) struct Counter {
     node: u64,
     count: Arc<AtomicU64>,
     thread: JoinHandle<()>,
 }
 
 impl Counter {
-    fn start(cluster: &Cluster, node: u64, key: &str) -> Self {
-        let mut redis = Redis::ready(&cluster.address(node));
-        let request = format!("INCR {key}");
+    pub(crate) fn start(node: u64, address: &str, request: String) -> Self {
+        let mut redis = Redis::ready(address);
         let count = Arc::<AtomicU64>::default();
 
         let counted = Arc::clone(&count);
         let thread = std::thread::spawn(move || {
             while let Ok(reply) = redis.try_ask(&request) {
-                assert_eq!(reply, (counted.load(Ordering::SeqCst) + 1).to_string(), "{request}");
+                assert_eq!(reply, (counted.load(Ordering::SeqCst) + 1).to_string(), "{request:.30}");
                 counted.fetch_add(1, Ordering::SeqCst);
             }
         });
         Self { node, count, thread }
     }
+
+    /// Waits for the end of the connection, and fails if a reply was wrong.
+    pub(crate) fn finish(self) {
+        self.thread.join().unwrap();
+    }
 }
 
 /// The second reply from now on is that of a later command.
-fn wait_for_replies<'a>(counters: impl Iterator<Item = &'a Counter>) {
+pub(crate) fn wait_for_replies<'a>(counters: impl Iterator<Item = &'a Counter>) {
     for (counter, before) in Vec::from_iter(counters.map(|counter| (counter, counter.count.load(Ordering::SeqCst)))) {
         until(|| counter.count.load(Ordering::SeqCst), |count| *count > before + 2 || counter.thread.is_finished());
         assert!(!counter.thread.is_finished(), "a connection of node {} has ended", counter.node);
@@ -46,8 +50,8 @@ fn wait_for_replies<'a>(counters: impl Iterator<Item = &'a Counter>) {
 fn no_connection_of_a_surviving_node_ends_and_every_counter_is_exact() {
     let changes = std::env::var("LEADER_CHANGES").map_or(9, |number| number.parse().unwrap());
     let mut cluster = Cluster::start(3);
-    let mut counters =
-        Vec::from_iter((0..CONNECTIONS).map(|key| Counter::start(&cluster, key % 3 + 1, &key.to_string())));
+    let increment = |cluster: &Cluster, node, key| Counter::start(node, &cluster.address(node), format!("INCR {key}"));
+    let mut counters = Vec::from_iter((0..CONNECTIONS).map(|key| increment(&cluster, key % 3 + 1, key.to_string())));
 
     for change in 0..changes {
         let leader = cluster.leader();
@@ -56,8 +60,8 @@ fn no_connection_of_a_surviving_node_ends_and_every_counter_is_exact() {
                 cluster.node(leader).kill();
                 cluster.node(leader).start();
                 for (key, counter) in counters.iter_mut().enumerate().filter(|(_, counter)| counter.node == leader) {
-                    let next = Counter::start(&cluster, leader, &format!("{key}:{change}"));
-                    std::mem::replace(counter, next).thread.join().unwrap();
+                    let next = increment(&cluster, leader, format!("{key}:{change}"));
+                    std::mem::replace(counter, next).finish();
                 }
             }
             1 => {
@@ -71,5 +75,5 @@ fn no_connection_of_a_surviving_node_ends_and_every_counter_is_exact() {
     }
 
     cluster.kill_all();
-    counters.into_iter().for_each(|counter| counter.thread.join().unwrap());
+    counters.into_iter().for_each(Counter::finish);
 }

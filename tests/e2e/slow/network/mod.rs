@@ -4,4 +4,5 @@
 mod distance;
 mod narrow_link;
 mod overload;
+mod redis_failover;
 mod silence;
