@@ -5,6 +5,7 @@ SCRIPTS=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 PROGRAMS=${PROGRAMS:-$SCRIPTS/../../target/redis-programs}
 # shellcheck source=tests/etcd/common.sh
 source "$SCRIPTS/../etcd/common.sh"
+RAFTCTL=${RAFTCTL:-${RAFTD%/*}/raftctl}
 export PYTHONPATH=$SCRIPTS/programs PYTHONDONTWRITEBYTECODE=1 PYTHONUNBUFFERED=1
 
 # need_redis: the one on the PATH, so that any version can be tried; otherwise conda-forge's.
@@ -122,4 +123,39 @@ report_jobs() {
     echo "$1: $KILLS kills, $OWN_KILLS of the clients' own node; $(lines acknowledged) acknowledged, $(sort -u run | wc -l) run," \
         "$(sort run | uniq -d | wc -l) run twice, $(lost | wc -l) lost"
     none_is_lost || fail "jobs were lost: $(lost | head -n 20 | paste -sd ' ')"
+}
+
+# The trial of programs that never reconnect. They use node 1, which no fault hits, and count their jobs in the same files.
+
+transfer_to() { wait_for "node $1 to lead" "$RAFTCTL" --endpoints "$ENDPOINTS" leader transfer "$1"; }
+
+# work_through_changes NAME PROGRAM..: runs it with the arguments `work` and `produce`. Neither may end, and each job must run once.
+work_through_changes() {
+    start_cluster 3
+    export REDIS_URL=redis://${NODES[node1]}
+    transfer_to 2
+    touch acknowledged run
+    start worker "${@:2}" work
+    start producer "${@:2}" produce
+    wait_for_jobs
+
+    transfer_to 3
+    wait_for_jobs
+    echo "ok: a transfer"
+
+    kill -STOP "${PIDS[node3]}"
+    wait_for_jobs
+    kill -CONT "${PIDS[node3]}"
+    echo "ok: a pause"
+
+    transfer_to 2
+    stop node2
+    wait_for_jobs
+    echo "ok: a kill"
+
+    touch stop
+    join producer
+    drain 5
+    is_running worker || fail "the worker of $1 has ended"
+    expect "each of the $(lines acknowledged) jobs of $1 has run once" "" diff <(sort acknowledged) <(sort run)
 }

@@ -19,7 +19,7 @@ start source redis-server --bind 127.0.0.1 --port "$port" --save '' --requirepas
     --tls-cert-file cert.pem --tls-key-file key.pem --tls-ca-cert-file ca.pem
 source=redis://:s3%2Fcret@127.0.0.1:$port
 at_source() { REDISCLI_AUTH=s3/cret redis-cli -p "$port" "$@"; }
-import() { "${RAFTCTL:-${RAFTD%/*}/raftctl}" --endpoints "$(commas "${NODES[@]}")" --output text import redis "$@"; }
+import() { "$RAFTCTL" --endpoints "$(commas "${NODES[@]}")" --output text import redis "$@"; }
 wait_for "the source" prints PONG at_source ping
 python3 -m dataset fill "$source"
 
@@ -40,7 +40,7 @@ wait "$importing" || fail "the import has not survived a failover"
 wait_for "the cluster to serve again" all_serve
 expect "the same after a failover" same python3 -m dataset compare "$source" "$REDIS_URL"
 
-export_back() { "${RAFTCTL:-${RAFTD%/*}/raftctl}" --endpoints "$(commas "${NODES[@]}")" export redis "$source" --replace; }
+export_back() { "$RAFTCTL" --endpoints "$(commas "${NODES[@]}")" export redis "$source" --replace; }
 quietly at_source flushall
 find_leader
 export_back &> interrupted.log &

@@ -26,7 +26,7 @@ cli eval "
 digest=$(cli debug digest)
 
 copy() {
-    /usr/bin/time -f "$1: %e s, %M KiB" "${RAFTCTL:-${RAFTD%/*}/raftctl}" --endpoints "$(commas "${NODES[@]}")" \
+    /usr/bin/time -f "$1: %e s, %M KiB" "$RAFTCTL" --endpoints "$(commas "${NODES[@]}")" \
         "$1" redis "redis://127.0.0.1:$port"
 }
 copy import

@@ -1,9 +1,10 @@
 """The files by which the trial in common.sh counts jobs."""
 
+import asyncio
 import itertools
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from pathlib import Path
 
 
@@ -23,3 +24,14 @@ def produce(enqueue: Callable[[int], object], errors: tuple[type[Exception], ...
         except errors as error:
             print(f"job {number}: {error}", file=sys.stderr)
         time.sleep(pause_s)
+
+
+async def produce_without_errors(enqueue: Callable[[int], Awaitable[object]]) -> None:
+    """Enqueues jobs until the trial ends. An error ends the program."""
+    for number in itertools.count(1):
+        if Path("stop").exists():
+            return
+
+        await enqueue(number)
+        note("acknowledged", number)
+        await asyncio.sleep(0.01)
