@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use raftd_tests::Cluster;
+use raftd_tests::patience::until;
 use raftd_tests::programs::programs;
 use serde_json::json;
 
@@ -179,4 +180,34 @@ fn read_only_tools_need_no_write_permission() {
         assert!(output.status.success(), "{tool}: {}", String::from_utf8_lossy(&output.stderr));
     }
     allow(&data, 0o755);
+}
+
+#[test]
+fn recover_makes_no_cluster_of_a_replacement_disk() {
+    let mut cluster = Cluster::start(3);
+    cluster.ctl().run(&["set", "key", "value"]).done();
+    cluster.common_hash();
+    for id in cluster.ids() {
+        cluster.node(id).terminate();
+    }
+
+    fs::remove_dir_all(cluster.node(1).data()).unwrap();
+    cluster.node(1).start();
+    cluster.node(3).start();
+    until(|| cluster.ctl().run(&["status"]).text(), |status| status.contains("without the data"));
+    cluster.node(1).kill();
+    cluster.node(3).kill();
+
+    let [empty, survivor] = [1, 3].map(|id| cluster.node(id).data().to_str().unwrap().to_owned());
+    let into = cluster.folder().join("n7");
+    let creation = ["--yes", "--into", into.to_str().unwrap(), "--id", "7", "--cluster", &cluster.member(7)];
+    for flags in [&[][..], &creation] {
+        let refused = run(&[&["recover", "--data-dir", &empty], flags].concat());
+        assert_eq!(refused.code, 2, "{}", refused.stdout);
+        assert!(refused.stderr.contains("no directory has any data"), "{}", refused.stderr);
+    }
+    assert!(!into.join("identity").exists());
+
+    let report = run(&["recover", "--data-dir", &empty, "--data-dir", &survivor]).stdout;
+    assert!(report.contains("keys=1") && report.contains("COULD BE LOST"), "{report}");
 }

@@ -44,6 +44,14 @@ pub(super) fn run(request: &AllRecoverFlags, node: Option<FirstNode>) -> Result<
     }
     let (found, base_state) = Recovered::from_all(&directories, snapshot);
     to_stdout(|output| report::write_holdings(output, cluster, &directories))?;
+    if directories.iter().all(Surveyed::is_unused) {
+        return Err(ToolError::Usage(
+            "no directory has any data, as after a start on an empty disk; pass the --data-dir of a node that has kept its \
+             disk, however corrupt, or restore a backup"
+                .to_owned(),
+        ));
+    }
+
     let Some(log) = found.choose(*branch)? else {
         to_stdout(|output| report::write_branches(output, &found, &base_state))?;
         return match node {
@@ -85,6 +93,11 @@ impl<'a> Surveyed<'a> {
         progress().report(format_args!("reading {}", path.display()));
         let (found, readable) = survey_from(disk.clone(), LogIndex(u64::MAX))?;
         Ok(Self { path, disk, found, readable })
+    }
+
+    /// Whether it has never stored an entry.
+    const fn is_unused(&self) -> bool {
+        self.found.is_whole && self.readable.is_empty() && self.found.snapshots.is_empty()
     }
 }
 

@@ -133,7 +133,9 @@ fn losses(found: &Recovered<'_>, best: &State) -> String {
 
     // A majority commits entries without the other nodes, whose disks then have no trace of them.
     let is_absent = |voter| disks_of(found.directories, &best.configuration, voter).next().is_none();
-    let is_end_known = ends().all(|end| end.is_some()) && !best.configuration.is_quorum(is_absent);
+    let are_voters_known = best.configuration.voters().next().is_some();
+    let may_lack_majority = !are_voters_known || best.configuration.is_quorum(is_absent);
+    let is_end_known = ends().all(|end| end.is_some()) && !may_lack_majority;
 
     match (known, is_end_known) {
         (None, true) => text.push_str("no entry is known to be missing\n"),
