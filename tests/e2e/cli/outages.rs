@@ -146,3 +146,21 @@ fn status_explains_why_writes_are_refused() {
 
     assert_eq!(status_with(&cluster.ctl(), "is full on node 1").get("last_resort"), None);
 }
+
+/// As after a restore on one node, while another has kept its old data.
+#[test]
+fn status_names_the_endpoints_of_another_cluster_and_advises_no_recovery() {
+    let mut old = Cluster::start(3);
+    old.common_hash();
+    old.node(1).kill();
+    old.node(2).kill();
+    let new = Cluster::start(1);
+    new.common_hash();
+
+    let addresses = [old.address(3), new.address(1)];
+    let status = status_with(&Ctl::new(&addresses.join(",")), "different clusters");
+
+    let [problem] = &status["problems"].as_array().unwrap()[..] else { panic!("{status}") };
+    assert!(addresses.iter().all(|address| problem["cause"].as_str().unwrap().contains(address)), "{status}");
+    assert_eq!(status.get("last_resort"), None);
+}

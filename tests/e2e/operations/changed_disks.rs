@@ -140,6 +140,11 @@ fn a_rolled_back_node_does_not_count_until_it_has_rejoined() {
     let read = cluster.ctl().with("--timeout", "2s").run(&["get", "a"]);
     assert!(read.code > 1, "{read:?}");
 
+    let status = until(|| done(&cluster.ctl(), "status"), |status| status["problems"].to_string().contains("2 of 3"));
+    let [problem] = &status["problems"].as_array().unwrap()[..] else { panic!("{status}") };
+    assert!(problem["cause"].as_str().unwrap().contains("rolled back"), "{status}");
+    assert!(problem["next_step"].as_str().unwrap().starts_with("start or reconnect node 1"), "{status}");
+
     // A restart does not make it forget what it has learned.
     cluster.node(3).kill();
     cluster.node(3).start();

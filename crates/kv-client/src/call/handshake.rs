@@ -7,6 +7,7 @@
 //! - far ahead, or behind: a session begins too early or too late, or a deadline has passed too soon. The store rejects all of
 //!   these without applying anything, and the client shakes hands again to correct its estimate.
 
+use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -24,6 +25,8 @@ struct Known {
     id: Option<u128>,
     /// The best estimate of cluster time, and when it was made.
     time: Option<(Stamp, Instant)>,
+    /// The cluster that each endpoint has named in its latest handshake.
+    endpoints: BTreeMap<String, Option<u128>>,
 }
 
 /// The server's part of a handshake, beside the time. Empty for a connection that was open already.
@@ -62,6 +65,24 @@ impl KnownCluster {
             known.observe(Stamp(welcome.cluster_time_ns), now);
         }
         Ok(Greeting { leader: welcome.leader.as_ref().map(|(_, address)| address.clone()), is_outside })
+    }
+
+    /// Notes the result of a handshake with an endpoint, even of a rejected one.
+    pub(crate) fn note_endpoint(&self, address: &str, cluster: Option<u128>) {
+        self.known().endpoints.insert(address.to_owned(), cluster);
+    }
+
+    /// The endpoints that belong to other clusters, by the IDs of those.
+    pub(crate) fn foreign_endpoints(&self) -> BTreeMap<String, Vec<String>> {
+        let known = self.known();
+
+        let mut foreign: BTreeMap<String, Vec<String>> = BTreeMap::new();
+        for (address, cluster) in &known.endpoints {
+            if let Some(cluster) = cluster.filter(|cluster| known.id != Some(*cluster)) {
+                foreign.entry(format!("{cluster:032x}")).or_default().push(address.clone());
+            }
+        }
+        foreign
     }
 
     /// Cluster time at `now`, as far as it is known. It is known once there was a handshake.

@@ -3,7 +3,7 @@
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use raft_net::{ConnectError, Dialer, Encrypting, Encryption, Stream};
+use raft_net::{ConnectError, Dialer, Encrypting, Encryption, HandshakeRefusal, Stream};
 use tokio::time::{Instant, sleep};
 
 use crate::call::handshake::Greeting;
@@ -97,6 +97,11 @@ impl Opener {
             opened = shake_hands() => opened,
             opened = second => Ok(opened),
         };
+
+        if self.state.config.endpoints.iter().any(|endpoint| endpoint == dialer.address()) {
+            let cluster = opened.as_ref().map_or_else(cluster_in_rejection, |(_, welcome, _)| welcome.cluster);
+            self.state.cluster().note_endpoint(dialer.address(), cluster);
+        }
         let (framed, welcome, _) = opened.map_err(|error| error.to_string())?;
 
         // TCP's handshake may include a slow name server or an outage, and the rest a busy node. Each takes a round trip.
@@ -111,5 +116,14 @@ impl Opener {
         self.state.routing().worked(dialer.address());
         self.state.routing().distances.note(dialer.address(), distance);
         Ok((PooledConnection { connection: Arc::new(connection), greeting }, welcome.cluster.is_some()))
+    }
+}
+
+/// The cluster of a server that has rejected this client as one of another.
+const fn cluster_in_rejection(error: &ConnectError) -> Option<u128> {
+    if let ConnectError::Refused { refusal: HandshakeRefusal::WrongCluster { ours, .. }, .. } = error {
+        Some(*ours)
+    } else {
+        None
     }
 }

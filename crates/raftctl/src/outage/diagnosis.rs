@@ -3,15 +3,26 @@
 //! A node that does not respond to this client may still be in contact with its peers. So silent nodes are blamed only if no
 //! node knows a leader.
 
+use std::collections::BTreeMap;
+
 use kv_client::{NodeCondition, Overview};
 use kv_store::api::NodeStatus;
 
 /// How the trouble of every node without a leader begins, unless it knows more. That is a symptom, and not a cause.
 const NO_LEADER: &str = "no leader is known";
+/// How the trouble of a node begins whose disk has forgotten votes or entries.
+const ROLLED_BACK: &str = "the data directory was rolled back";
 
 /// Why a cluster cannot serve this client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Outage {
+    /// The endpoints lead to more than one cluster, so it is unknown which one is meant.
+    SeveralClusters {
+        /// The nodes of the cluster that has responded first.
+        nodes: Vec<Member>,
+        /// The endpoints of the others, by cluster ID.
+        others: BTreeMap<String, Vec<String>>,
+    },
     /// A new cluster waits for all of its listed nodes.
     NotFormed(Attendance),
     /// The only nodes that respond are still waiting to be added.
@@ -39,8 +50,10 @@ pub(crate) enum Outage {
 pub(crate) struct Attendance {
     pub(crate) responding: usize,
     pub(crate) silent: Vec<Member>,
-    /// Those that respond, but not from the disk with which they became members.
+    /// Those that respond, but not with all that their disks have stored as members.
     pub(crate) without_data: Vec<Member>,
+    /// Whether any of those has an old copy of its data.
+    pub(crate) has_old_copy: bool,
     /// Whether there are other nodes, which do not count.
     pub(crate) has_others: bool,
     /// For how long no responding node has known a leader; `None` if they are too old to report it.
@@ -56,6 +69,13 @@ pub(crate) struct Member {
 impl Outage {
     /// Returns `None` if the reports show no cause.
     pub(crate) fn of(overview: &Overview) -> Option<Self> {
+        // The nodes of the other clusters would pass for silent members.
+        if !overview.foreign_endpoints.is_empty() {
+            let nodes = reports(overview).filter(|(status, _)| status.cluster.is_some());
+            let nodes = nodes.map(|(status, _)| Member::of(overview, status.id)).collect();
+            return Some(Self::SeveralClusters { nodes, others: overview.foreign_endpoints.clone() });
+        }
+
         match overview.cluster.leader {
             Some(leader) => Self::cut_off(overview, leader).or_else(|| Self::trouble(overview, leader)),
             None => Self::without_leader(overview),
@@ -115,7 +135,8 @@ impl Attendance {
         let lacks_data = |status: &&NodeStatus| {
             // A node that knows why it is not a member has better advice.
             let is_new = status.members.is_empty() && Outage::trouble(overview, status.id).is_none();
-            is_new || status.cluster.as_deref() != cluster || status.role == "displaced"
+            let is_other_disk = is_new || status.cluster.as_deref() != cluster || status.role == "displaced";
+            is_other_disk || is_rolled_back(overview, status.id)
         };
         let statuses = reports(overview).map(|(status, _)| status).filter(|status| voters.contains(&status.id));
 
@@ -123,6 +144,7 @@ impl Attendance {
             responding: voters.iter().filter(|id| responds(id)).count(),
             silent: voters.iter().filter(|id| !responds(id)).map(|id| Member::of(overview, *id)).collect(),
             without_data: statuses.filter(lacks_data).map(|status| Member::of(overview, status.id)).collect(),
+            has_old_copy: voters.iter().any(|id| is_rolled_back(overview, *id)),
             has_others: overview.cluster.nodes.len() > voters.len(),
             leaderless_ms: overview.conditions.values().filter_map(leaderless_ms).min(),
         }
@@ -152,6 +174,11 @@ impl Member {
 /// The nodes that have responded.
 pub(super) fn reports(overview: &Overview) -> impl Iterator<Item = (&NodeStatus, &NodeCondition)> {
     overview.cluster.nodes.iter().filter_map(|node| node.status.as_ref().zip(overview.conditions.get(&node.id)))
+}
+
+pub(super) fn is_rolled_back(overview: &Overview, id: u64) -> bool {
+    let trouble = overview.conditions.get(&id).and_then(|condition| condition.trouble.as_ref());
+    trouble.is_some_and(|text| text.starts_with(ROLLED_BACK))
 }
 
 fn leaderless_ms(condition: &NodeCondition) -> Option<u64> {

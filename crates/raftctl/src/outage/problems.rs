@@ -1,10 +1,8 @@
 //! The last lines of `status`: everything that keeps the cluster or one of its nodes from serving, each with the next step.
 
-use std::collections::BTreeMap;
-
 use kv_client::Overview;
 
-use super::diagnosis::{Member, Outage, reports};
+use super::diagnosis::{Member, Outage, is_rolled_back, reports};
 use super::wording::list;
 use crate::output::escape::harmless;
 use crate::output::json::{Json, joined, json, optional};
@@ -32,11 +30,16 @@ impl Problems {
     pub(crate) fn of(overview: &Overview) -> Self {
         let outage = Outage::of(overview);
         let has_leader = overview.cluster.leader.is_some();
-        let troubles: Vec<Outage> =
-            overview.conditions.keys().filter_map(|id| Outage::trouble(overview, *id)).collect();
+        if let Some(outage @ Outage::SeveralClusters { .. }) = &outage {
+            return Self { found: vec![Problem::of(outage)], may_need_recovery: false };
+        }
 
-        let mut found = Vec::from_iter(several_clusters(overview));
-        found.extend(outage.iter().filter(|outage| !troubles.contains(outage)).map(Problem::of));
+        // A node that was rolled back waits for a leader, and does not know whether the others can elect one.
+        let is_covered = |id: u64| matches!(outage, Some(Outage::LostData(_))) && is_rolled_back(overview, id);
+        let nodes = overview.conditions.keys().filter(|id| !is_covered(**id));
+        let troubles = Vec::from_iter(nodes.filter_map(|id| Outage::trouble(overview, *id)));
+
+        let mut found = Vec::from_iter(outage.iter().filter(|outage| !troubles.contains(outage)).map(Problem::of));
         found.extend(troubles.iter().map(Problem::of));
         found.extend(full_nodes(overview));
 
@@ -92,21 +95,6 @@ impl Problem {
     fn advises_recovery(&self) -> bool {
         ["recover`", "restore a backup"].iter().any(|words| self.next_step.contains(words))
     }
-}
-
-/// After a restore or a recovery, a node of the old cluster may still be running.
-fn several_clusters(overview: &Overview) -> Option<Problem> {
-    let mut clusters: BTreeMap<&str, Vec<Member>> = BTreeMap::new();
-    for (status, _) in reports(overview) {
-        if let Some(cluster) = &status.cluster {
-            clusters.entry(cluster).or_default().push(Member::of(overview, status.id));
-        }
-    }
-
-    let parts = Vec::from_iter(clusters.iter().map(|(cluster, nodes)| format!("{cluster} has {}", list(nodes, "and"))));
-    let cause = format!("the nodes belong to different clusters: {}", parts.join("; "));
-    let next_step = "check --endpoints; after a restore, stop the nodes of the old cluster, move their data aside, and add them again";
-    (parts.len() > 1).then(|| Problem::new(&cause, next_step))
 }
 
 fn full_nodes(overview: &Overview) -> Option<Problem> {

@@ -38,6 +38,7 @@ fn overview(responding: &[u64], voter_sets: &[&[u64]]) -> Overview {
         redis: BTreeMap::new(),
         replication: BTreeMap::new(),
         conditions: responding.iter().map(|id| (*id, condition(*id))).collect(),
+        foreign_endpoints: BTreeMap::new(),
     }
 }
 
@@ -136,12 +137,4 @@ fn a_recovery_is_never_suggested_lightly() {
     overview.conditions.get_mut(&2).unwrap().trouble = Some("the state is unusable; restore a backup".into());
     let text = Problems::of(&overview).text();
     assert!(text.contains("gone for good") && text.contains("loses all writes since"), "{text}");
-}
-
-#[test]
-fn status_names_a_node_of_another_cluster() {
-    let mut overview = overview(&[1, 2, 3], &[&[1, 2, 3]]);
-    status_of(&mut overview, 1).cluster = Some("d".into());
-    let text = Problems::of(&overview).text();
-    assert!(text.contains("different clusters: c has node 2 and node 3; d has node 1\n"), "{text}");
 }

@@ -2,6 +2,7 @@
 //!
 //! The next step follows the last semicolon, as in the troubles that nodes report.
 
+use std::collections::BTreeMap;
 use std::fmt::{self, Display, Formatter};
 
 use super::diagnosis::{Attendance, Member, Outage};
@@ -10,6 +11,7 @@ use crate::output::units::uptime;
 impl Display for Outage {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let sentence = match self {
+            Self::SeveralClusters { nodes, others } => several_clusters(nodes, others),
             Self::NotFormed(attendance) => not_formed(attendance),
             Self::NotJoined { id } => {
                 format!("node {id} has not joined a cluster yet; list a member in --endpoints, and check `member list`")
@@ -38,6 +40,17 @@ impl Display for Member {
             None => write!(f, "node {}", self.id),
         }
     }
+}
+
+fn several_clusters(nodes: &[Member], others: &BTreeMap<String, Vec<String>>) -> String {
+    let others = others.iter().map(|(cluster, addresses)| format!("cluster {cluster} has {}", addresses.join(", ")));
+
+    format!(
+        "the endpoints belong to different clusters: this one has {}, but {}; correct --endpoints, or after a restore keep \
+         one cluster, and stop the other nodes, move their data aside and add them to it",
+        list(nodes, "and"),
+        Vec::from_iter(others).join(", and ")
+    )
 }
 
 fn not_formed(attendance: &Attendance) -> String {
@@ -72,8 +85,10 @@ fn lost_data(attendance: &Attendance) -> String {
         }
     };
 
+    let lack =
+        if attendance.has_old_copy { "without the latest data (a disk was rolled back)" } else { "without the data" };
     format!(
-        "{}, but {} came back without the data and cannot vote, and a majority needs {}; {next_step}",
+        "{}, but {} came back {lack} and cannot vote, and a majority needs {}; {next_step}",
         count(attendance),
         list(without_data, "and"),
         attendance.majority()

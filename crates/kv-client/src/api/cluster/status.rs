@@ -85,6 +85,8 @@ pub struct Overview {
     pub replication: BTreeMap<u64, SlowReplication>,
     /// What explains an outage.
     pub conditions: BTreeMap<u64, NodeCondition>,
+    /// The endpoints of other clusters, by cluster ID. A client talks only to the cluster that has responded first.
+    pub foreign_endpoints: BTreeMap<String, Vec<String>>,
 }
 
 /// What one node contributes to the diagnosis of an outage. For `raftctl`; not covered by the compatibility promise.
@@ -151,6 +153,7 @@ impl Client {
             redis: found.iter().filter_map(|(id, view)| Some((*id, *view.redis.as_deref()?))).collect(),
             replication: found.iter_mut().filter_map(|(id, view)| Some((*id, *view.replication.take()?))).collect(),
             conditions: found.iter().map(|(id, view)| (*id, view.condition.clone())).collect(),
+            foreign_endpoints: self.shared.state.cluster().foreign_endpoints(),
             cluster: summary(found),
         })
     }

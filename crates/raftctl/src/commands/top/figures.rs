@@ -93,6 +93,7 @@ impl Figures {
             redis: BTreeMap::new(),
             replication: BTreeMap::new(),
             conditions: BTreeMap::new(),
+            foreign_endpoints: BTreeMap::new(),
         });
         self.outage = Some(reason);
     }

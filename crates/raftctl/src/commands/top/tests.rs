@@ -43,6 +43,7 @@ fn survey_at(seconds: u64, change: impl Fn(&mut NodeStatistics)) -> Overview {
         redis: [].into(),
         replication: [].into(),
         conditions: [].into(),
+        foreign_endpoints: [].into(),
     }
 }
 
