@@ -5,6 +5,7 @@
 use std::process::Stdio;
 
 use raftd_tests::archive::{Archive, field};
+use raftd_tests::patience::until;
 use raftd_tests::shorthand::{done, text};
 use raftd_tests::{Answer, Cluster, Ctl, Redis};
 use redis_resp::Reply;
@@ -244,4 +245,32 @@ fn an_interrupted_revert_of_the_store_repeats_no_key() {
         revert(&ctl, &source, "--prefix job/", 0);
         assert_eq!(text(&ctl, "scan --keys"), "job/2\njob/3\n");
     }
+}
+
+#[test]
+fn an_expiry_that_was_added_or_removed_is_a_difference_and_a_renewal_is_none() {
+    let cluster = Cluster::start(1);
+    let ctl = cluster.ctl();
+    let mut redis = Redis::ready(&cluster.address(1));
+    until(|| redis.ask("HEXPIRE none 1 FIELDS 1 a"), |reply| reply == "-2");
+    let mut ask = |requests: &str| Vec::from_iter(requests.split("; ").map(|request| redis.ask(request))).join(" ");
+
+    ask("RPUSH queue job; HSET lasting a 1; HSET brief a 1; HEXPIREAT brief 9999999999 FIELDS 1 a");
+    ask("SET token 1 EXAT 9999999999; SET session 1 EX 1000");
+    done(&ctl, "set config 1");
+    let source = back_up(&cluster, &ctl);
+
+    ask("EXPIRE queue 1000; HEXPIRE lasting 1000 FIELDS 1 a; HPERSIST brief FIELDS 1 a; PERSIST token");
+    ask("EXPIREAT session 8888888888");
+    done(&ctl, "set config 1 --ttl 1h");
+
+    let report = revert(&ctl, &source, "--all --merge left", 0).text();
+    let kept = Vec::from_iter(report.lines().filter_map(|line| line.strip_prefix("keep ")));
+    assert_eq!(kept, ["config", "redis/0/brief", "redis/0/lasting", "redis/0/queue", "redis/0/token"]);
+
+    revert(&ctl, &source, "--all --overwrite", 0);
+    assert_eq!(ask("LRANGE queue 0 -1; TTL queue; HTTL lasting FIELDS 1 a"), "job -1 -1");
+    let deadlines = "HEXPIRETIME brief FIELDS 1 a; EXPIRETIME token; EXPIRETIME session";
+    assert_eq!(ask(deadlines), "9999999999 9999999999 8888888888");
+    assert_eq!(done(&ctl, &format!("revert --all {source}"))["unchanged"], 6);
 }

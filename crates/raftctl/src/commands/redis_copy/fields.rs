@@ -7,7 +7,7 @@ use super::link::{Request, array, integer};
 
 /// What HPEXPIRETIME says of a field that does not exist, and of one without a deadline.
 const NO_FIELD: i64 = -2;
-const NO_DEADLINE: i64 = -1;
+pub(crate) const NO_DEADLINE: i64 = -1;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Field {
@@ -28,7 +28,7 @@ pub(super) fn pairs(fields: &[Field]) -> Vec<[Bytes; 2]> {
     fields.iter().map(|field| [field.name.clone(), field.value.clone()]).collect()
 }
 
-pub(super) fn deadlines_request<'a>(key: &Bytes, names: impl ExactSizeIterator<Item = &'a Bytes>) -> Request {
+pub(crate) fn deadlines_request<'a>(key: &Bytes, names: impl ExactSizeIterator<Item = &'a Bytes>) -> Request {
     Request::on("HPEXPIRETIME", key).text("FIELDS").text(names.len()).all(names)
 }
 

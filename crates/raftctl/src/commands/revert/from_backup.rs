@@ -15,6 +15,7 @@
 mod contents;
 mod ledger;
 mod options;
+mod redis_comparison;
 mod redis_fields;
 mod redis_journal;
 mod redis_key;

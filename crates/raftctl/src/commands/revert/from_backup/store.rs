@@ -84,8 +84,9 @@ pub(super) async fn plan(
     let mut longest_key_bytes = 0;
     let mut records = contents.store.all();
     while let Some([key, value, lease]) = records.next()? {
+        let expires = lease_id(&lease).is_some();
         let decision = match present.seek(&key).await? {
-            Some(now) if now.value == value => Decision::Equal,
+            Some(now) if now.value == value && now.lease.is_some() == expires => Decision::Equal,
             Some(_) if !options.overwrites => Decision::Keep,
             _ if expiries.of(&lease).is_none() => Decision::Skip,
             _ if !options.with_locks && is_lock(contents, &key, &lease) => Decision::Lock,
