@@ -42,7 +42,7 @@ pub(crate) fn silent_nodes(overview: &Overview) -> Vec<u64> {
 pub(crate) enum Omitted {
     Nothing,
     Keys(u64),
-    /// The server's release does not say.
+    /// Their number is unknown.
     Unknown,
 }
 
@@ -81,6 +81,17 @@ pub(crate) fn may_be_meant(keys: &Keys) -> bool {
 pub(crate) async fn note_omitted(session: &Session, sink: &mut dyn Sink, command: &str, advice: &str) {
     let omitted = Omitted::in_cluster(session).await;
     if let Some(note) = omitted.note(command, advice).filter(|_| omitted != Omitted::Unknown) {
+        sink.send(&Note(note));
+    }
+}
+
+/// The same for a command about the past. That is also for keys which are gone, as after a `FLUSHALL`.
+pub(crate) async fn note_no_history(session: &Session, sink: &mut dyn Sink, command: &str, advice: &str) {
+    let redis = session.client().node_details().await.and_then(|details| details.annex);
+    let Some(redis) = redis.filter(|redis| redis.is_used()) else { return };
+
+    let omitted = if redis.keys == 0 { Omitted::Unknown } else { Omitted::of(&redis) };
+    if let Some(note) = omitted.note(command, advice) {
         sink.send(&Note(note));
     }
 }

@@ -165,4 +165,7 @@ fn commands_for_the_key_value_store_mention_the_redis_keys_where_they_would_misl
 
     Redis::ready(&cluster.address(1)).ask("FLUSHALL");
     assert_eq!(notes("scan"), "");
+    for line in ["revert --prefix redis/0/ --to 1", "revert --all --to 1 --dry-run", "history --prefix redis/0/"] {
+        assert!(notes(line).contains("covers only the key-value store, not any Redis keys"), "{line}");
+    }
 }

@@ -108,7 +108,7 @@ impl Command for Usage {
                 redis_data::note_omitted(session, sink, "du PREFIX", "try `du redis/0/PREFIX`").await;
             }
         } else if self.revision.is_some() {
-            redis_data::note_omitted(session, sink, "du --rev", "those have no history").await;
+            redis_data::note_no_history(session, sink, "du --rev", "those have no history").await;
         } else if let Some(sizes) = self.of_redis(session).await? {
             redis = Some(sizes).filter(|sizes| sizes.keys > 0);
         } else if let Some(note) = Omitted::in_cluster(session).await.note("du", "upgrade the servers") {

@@ -76,7 +76,7 @@ impl Command for ListChanges {
                 Some(next) if is_read && !more => start = next,
                 Some(_) | None => {
                     if changes == 0 || redis_data::may_be_meant(&self.keys) {
-                        redis_data::note_omitted(session, sink, "history", "those have no history").await;
+                        redis_data::note_no_history(session, sink, "history", "those have no history").await;
                     }
                     return Ok(Listed { changes, more, oldest: page.oldest.0, revision });
                 }

@@ -192,7 +192,7 @@ impl Command for Revert {
             sink.send(&Omitted(count - SHOWN_STEPS));
         }
         if count == 0 || redis_data::may_be_meant(&self.keys) {
-            redis_data::note_omitted(
+            redis_data::note_no_history(
                 session,
                 sink,
                 "revert",
