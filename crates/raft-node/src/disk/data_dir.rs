@@ -80,6 +80,9 @@ impl<D: Disk + Clone, M: StateMachine> DataDir<D, M> {
             let (mut storage, mut recovered, outline) = Storage::open_within(disk.clone(), options(), limits)?;
             damage = damage.or(recovered.damage.take());
 
+            // If a crash came right after a leader's snapshot, only the recovery has recorded the level of that snapshot.
+            check_level(storage.feature_level(), levels)?;
+
             // Another version of the program may have taken a format that it did not know for corruption.
             let mut snapshots = SnapshotWorker::new(disk.clone(), storage.identity());
             if suspected.is_none() && snapshots.reinstate::<M>()? {
@@ -131,9 +134,7 @@ impl<D: Disk + Clone, M: StateMachine> DataDir<D, M> {
 /// Checks what can be checked before anything is written.
 fn check_usable<D: Disk + Clone>(config: &NodeConfig, disk: &D, levels: FeatureLevels) -> Result<(), StartError> {
     let found = raft_storage::feature_level(disk.clone())?;
-    if found > levels.supported {
-        return Err(StartError::FeatureLevel { found, supported: levels.supported });
-    }
+    check_level(found, levels)?;
 
     if raft_storage::is_formed(disk.clone())? {
         return Ok(());
@@ -141,6 +142,13 @@ fn check_usable<D: Disk + Clone>(config: &NodeConfig, disk: &D, levels: FeatureL
 
     // A former member must not be advised to form or join a cluster: it has to get its formation record back.
     check_cluster(config).map_err(|error| if was_member(disk) { StartError::FormationLost } else { error })
+}
+
+const fn check_level(found: u32, levels: FeatureLevels) -> Result<(), StartError> {
+    if found > levels.supported {
+        return Err(StartError::FeatureLevel { found, supported: levels.supported });
+    }
+    Ok(())
 }
 
 const fn load_limits(config: &NodeConfig, log_place: LogPlace) -> LoadLimits {

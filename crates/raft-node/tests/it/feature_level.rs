@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use raft_core::{ChangeRefusal, NodeId};
 use raft_node::{Answer, Failure, FeatureLevels, LevelBlockedReason, MemberRequest, StartError};
+use raft_storage::{Snapshots, read_log};
 
 use crate::cluster::{Cluster, WithLists, n};
 use crate::machine::OF_LEVEL_1;
@@ -164,6 +165,26 @@ fn older_program_does_not_start_on_a_raised_directory() {
     cluster.crash(n(2));
     cluster.program.levels.insert(n(2), FeatureLevels::default());
     let refusal = cluster.try_start(n(2)).unwrap_err();
+    assert!(matches!(refusal, StartError::FeatureLevel { found: 1, supported: 0 }), "{refusal}");
+}
+
+/// The level is recorded when the log continues after a leader's snapshot. Here the power fails before that.
+#[test]
+fn older_program_does_not_start_on_a_snapshot_of_a_higher_level() {
+    let mut cluster = formed(&[0, 0, 0]);
+    cluster.write(1);
+    let (leader, follower) = (cluster.leader(), cluster.follower());
+    let raft = cluster.replica(leader).raft().unwrap();
+    let mut snapshot = raft.describe_snapshot(raft.commit_index()).unwrap();
+    snapshot.configuration = snapshot.configuration.with_feature_level(1);
+
+    cluster.crash(follower);
+    let disk = cluster.server(follower).disk.clone();
+    let mut files = Snapshots::new(disk.clone(), read_log(disk).unwrap().identity);
+    let writer = files.begin(&snapshot).unwrap();
+    files.finish(writer).unwrap();
+
+    let refusal = cluster.try_start(follower).unwrap_err();
     assert!(matches!(refusal, StartError::FeatureLevel { found: 1, supported: 0 }), "{refusal}");
 }
 
