@@ -164,6 +164,7 @@ impl<D: Disk> Storage<D> {
             remains,
         };
         let covered = recovered.snapshot.as_ref().map_or(recovered.base, |snapshot| snapshot.last);
+        let expected = Expected::after(&disk, covered.index);
         let mut storage = Self {
             disk,
             identity,
@@ -174,7 +175,7 @@ impl<D: Disk> Storage<D> {
             random: options.random,
             ballast: Ballast::new(segment_size_bytes),
             retention: Retention::default(),
-            expected: Expected::after(covered.index),
+            expected,
             is_outdated: outdated::is_marked(&names),
             is_always_aligned: false,
             has_failed: false,
@@ -322,7 +323,7 @@ impl<D: Disk> Storage<D> {
             let (log, context) = storage.log_and_context();
             log.rewrite(context, base, entries)
         })?;
-        self.expected = Expected::after(base.index);
+        self.expected = Expected::after(&self.disk, base.index);
         if self.hard_state.durable().hard_state.floor.is_some() {
             // Other servers may miss entries of an earlier log.
             return Ok(());

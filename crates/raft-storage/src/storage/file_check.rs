@@ -39,14 +39,15 @@ pub(super) struct Expected {
     snapshot: LogIndex,
     /// The last batch at the previous check. If an old copy is written over a segment, later batches still arrive in it.
     landmark: Option<Landmark>,
-    /// Of the snapshots and the complete segments at the previous check. Nothing may write to those.
+    /// Of the identity, the snapshots and the complete segments at the previous check. Nothing may write to those.
     stamps: BTreeMap<String, FileStamp>,
     lost: Option<String>,
 }
 
 impl Expected {
-    pub(super) const fn after(snapshot: LogIndex) -> Self {
-        Self { snapshot, landmark: None, stamps: BTreeMap::new(), lost: None }
+    pub(super) fn after<D: Disk>(disk: &D, snapshot: LogIndex) -> Self {
+        let stamps = stamps(disk, []);
+        Self { snapshot, landmark: None, stamps, lost: None }
     }
 
     pub(super) fn require_snapshot(&mut self, through: LogIndex) {
@@ -166,19 +167,19 @@ impl<D: Disk> Storage<D> {
         is_lost.then(|| "snapshot-*".to_owned())
     }
 
-    /// Returns a snapshot or a complete segment that was written to since the previous check.
+    /// Returns a file that was written to since the previous check, although it was complete.
     fn changed_file(&mut self, segments: &[u64], names: &[String]) -> Option<String> {
         let complete = segments.iter().rev().skip(1).map(|number| segment::file_name(*number));
         let snapshots = names.iter().filter(|name| snapshot::is_snapshot(name)).cloned();
-        let stamped = complete.chain(snapshots).filter_map(|name| self.disk.stamp(&name).map(|stamp| (name, stamp)));
-        let previous = std::mem::replace(&mut self.expected.stamps, stamped.collect());
+        let current = stamps(&self.disk, complete.chain(snapshots));
+        let previous = std::mem::replace(&mut self.expected.stamps, current);
 
         previous.into_iter().find_map(|(name, before)| {
             let now = *self.expected.stamps.get(&name)?;
-            // A server may take a snapshot again under the same name. Without inode numbers, that looks like any other change.
+            // A server may replace all but a segment by a new file. Without inode numbers, that looks like any other change.
             let may_be_new_file = now.inode != before.inode || now.inode == 0;
-            let is_retaken = snapshot::is_snapshot(&name) && may_be_new_file;
-            (now != before && !is_retaken).then_some(name)
+            let is_renewed = segment::number_in(&name).is_none() && may_be_new_file;
+            (now != before && !is_renewed).then_some(name)
         })
     }
 
@@ -196,6 +197,13 @@ impl<D: Disk> Storage<D> {
     fn replaced(&self, what: &str) -> WriteError {
         WriteError::Replaced { path: self.disk.describe(""), what: what.to_owned() }
     }
+}
+
+/// Returns the stamps of these files and of the identity. A copy of the directory that is younger than the previous check has
+/// both landmarks, and lacks only batches between them. Then the identity alone shows that files were written over.
+fn stamps<D: Disk>(disk: &D, names: impl IntoIterator<Item = String>) -> BTreeMap<String, FileStamp> {
+    let names = names.into_iter().chain([identity_file::FILE.name.to_owned()]);
+    names.filter_map(|name| disk.stamp(&name).map(|stamp| (name, stamp))).collect()
 }
 
 /// Whether the file with the name of a segment is known to lack a batch that was written to that segment.

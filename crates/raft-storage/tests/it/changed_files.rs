@@ -1,6 +1,7 @@
 //! Files that change under an open storage are noticed, and those of another server are left alone.
 
 use std::fs;
+use std::time::SystemTime;
 
 use raft_core::LogPosition;
 use raft_storage::{Disk, FileCheck, FsDisk, MemDisk, Storage, WriteError};
@@ -46,6 +47,35 @@ fn an_old_copy_of_a_segment_is_noticed_although_later_batches_arrive_in_it() {
 }
 
 #[test]
+fn a_copy_that_is_younger_than_the_last_check_is_noticed() {
+    for was_checked in [false, true] {
+        let folder = tempfile::tempdir().unwrap();
+        let open = || Storage::open(FsDisk::open(folder.path()).unwrap(), options(1)).unwrap().0;
+        drop(open());
+
+        // The test may be over before the file system's clock has advanced.
+        let identity = fs::File::open(folder.path().join("identity")).unwrap();
+        identity.set_modified(SystemTime::UNIX_EPOCH).unwrap();
+
+        let mut storage = open();
+        storage.append(&[write(1, &[sized(1, 10)])]).unwrap();
+        if was_checked {
+            assert_eq!(storage.check_files().unwrap(), FileCheck::Intact);
+        }
+
+        let paths = fs::read_dir(folder.path()).unwrap().map(|entry| entry.unwrap().path());
+        let copies: Vec<_> = paths.map(|path| (fs::read(&path).unwrap(), path)).collect();
+        storage.append(&[write(2, &[sized(2, 10)])]).unwrap();
+        for (contents, path) in copies {
+            fs::write(path, contents).unwrap();
+        }
+        storage.append(&[write(3, &[sized(3, 10)])]).unwrap();
+
+        assert!(matches!(storage.check_files(), Ok(FileCheck::Lost(_))), "was checked: {was_checked}");
+    }
+}
+
+#[test]
 fn a_complete_segment_or_a_small_file_that_is_truncated_is_noticed() {
     let folder = tempfile::tempdir().unwrap();
     let (mut storage, _) = Storage::open(FsDisk::open(folder.path()).unwrap(), small_segments(1, 16 << 10)).unwrap();
@@ -54,7 +84,7 @@ fn a_complete_segment_or_a_small_file_that_is_truncated_is_noticed() {
         assert_eq!(storage.check_files().unwrap(), FileCheck::Intact);
     }
 
-    fs::write(folder.path().join("identity"), "").unwrap();
+    fs::write(folder.path().join("identity.copy"), "").unwrap();
     assert!(matches!(storage.check_files(), Ok(FileCheck::Restored(_))));
     assert_eq!(storage.check_files().unwrap(), FileCheck::Intact);
 
