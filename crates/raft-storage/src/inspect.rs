@@ -254,6 +254,9 @@ pub fn verify<D: Disk>(mut disk: D, report: &mut dyn FnMut(&str)) -> Result<Veri
     if !is_there(formation::FILE.name) && (log.last > LogPosition::ORIGIN || !snapshots.is_empty()) {
         found.push(missing(disk, formation::FILE.name));
     }
+    if outdated::is_marked(&names) {
+        found.push(outdated::corruption(disk));
+    }
     found.dedup();
     Ok(Verified {
         identity,

@@ -3,7 +3,7 @@
 //! It gets the empty file `outdated` at once, so that a restart does not make it count again. Later it gives up its disk ID.
 
 use crate::disk::Disk;
-use crate::error::{WriteError, cannot_write};
+use crate::error::{Corruption, WriteError, cannot_write};
 use crate::hard_state;
 use crate::small_file::{remove_file, sync_names};
 
@@ -33,6 +33,12 @@ pub fn renounce_identity<D: Disk>(mut disk: D) -> Result<(), WriteError> {
 
 pub(crate) fn is_marked(names: &[String]) -> bool {
     names.iter().any(|name| name == FILE_NAME)
+}
+
+/// Describes the mark. The files of such a directory look intact, so nothing else shows what it lacks.
+pub(crate) fn corruption<D: Disk>(disk: &D) -> Corruption {
+    let what = "the directory was rolled back or is an old copy, so it lacks votes or entries".to_owned();
+    Corruption { path: disk.describe(FILE_NAME), offset: 0, what }
 }
 
 pub(crate) fn unmark<D: Disk>(disk: &mut D) -> Result<(), WriteError> {

@@ -144,8 +144,11 @@ fn a_disk_is_outdated_until_it_has_a_new_id() {
     assert!(reopen(&disk.copy_after_crash(), 2).0.is_outdated());
     let survey = raft_storage::survey(disk.clone()).unwrap();
     assert_eq!((survey.is_whole, survey.may_end), (false, None));
+    let damage = || raft_storage::verify(disk.clone(), &mut |_| {}).unwrap().damage;
+    assert!(matches!(&damage()[..], [found] if found.what.contains("rolled back")));
 
     raft_storage::renounce_identity(disk.clone()).unwrap();
+    assert!(!damage().is_empty());
     let (renewed, _) = reopen(&disk.copy_after_crash(), 3);
     assert!(!renewed.is_outdated());
     assert_ne!(renewed.identity(), storage.identity());
