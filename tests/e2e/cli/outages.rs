@@ -39,7 +39,9 @@ fn a_lost_majority_is_counted_and_the_advice_works() {
         fails_with(&cluster.ctl_of(3), words, &[cause, &advice]);
     }
 
-    let write = fails_with(&cluster.ctl_of(3), &["set", "a", "1"], &[cause]);
+    // On a busy machine, the timeout may end before the node's refusal arrives.
+    let set = || fails_with(&cluster.ctl_of(3), &["set", "a", "1"], &[cause]);
+    let write = until(set, |answer| answer["error"] != "timeout");
     assert_eq!(write["error"], "no_leader");
     assert_eq!(write["maybe_applied"], false);
     // The node has counted the seconds of the earlier commands.

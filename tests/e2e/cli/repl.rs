@@ -7,8 +7,9 @@ use std::process::Command;
 use std::time::Duration;
 
 use expectrl::process::unix::{PtyStream, UnixProcess};
-use expectrl::{ControlCode, Expect, Regex, Session};
+use expectrl::{Any, ControlCode, Expect, Regex, Session};
 use raftd_tests::Cluster;
+use raftd_tests::patience::eventually;
 use raftd_tests::programs::programs;
 
 /// Only to fail instead of hanging.
@@ -16,6 +17,8 @@ const PATIENCE: Duration = Duration::from_secs(30);
 
 /// The end of the prompt.
 const PROMPT: &str = "raftctl> ";
+
+const BELL: &str = "\u{7}";
 
 type Terminal = Session<UnixProcess, PtyStream>;
 
@@ -67,6 +70,17 @@ fn answers(terminal: &mut Terminal, line: &str, answer: &str) {
     sees(terminal, PROMPT);
 }
 
+/// Types a text and Tab. The REPL waits only briefly for the keys of a busy server, and then rings, so this repeats Tab.
+#[track_caller]
+fn completes(terminal: &mut Terminal, typed: &str, completed: &str) {
+    terminal.send(typed).unwrap();
+    eventually(|| {
+        terminal.send("\t").unwrap();
+        let shown = terminal.expect(Any([completed, BELL])).expect(completed);
+        shown.get(0) == Some(completed.as_bytes())
+    });
+}
+
 #[test]
 fn the_prompt_shows_the_leader_and_tab_completes() {
     let cluster = Cluster::start(3);
@@ -82,10 +96,9 @@ fn the_prompt_shows_the_leader_and_tab_completes() {
     sees(&mut terminal, PROMPT);
     // A command, a flag, a key, and a key that needs quotes.
     for (typed, completed) in
-        [("sta\t", "status "), ("scan --lim\t", "--limit "), ("get con\t", "config/color "), ("get od\t", "'odd key' ")]
+        [("sta", "status "), ("scan --lim", "--limit "), ("get con", "config/color "), ("get od", "'odd key' ")]
     {
-        terminal.send(typed).unwrap();
-        sees(&mut terminal, completed);
+        completes(&mut terminal, typed, completed);
         terminal.send(ControlCode::EndOfText).unwrap();
         sees(&mut terminal, PROMPT);
     }
@@ -105,9 +118,7 @@ fn keys_are_completed_without_a_majority() {
     for id in [1, 2] {
         cluster.node(id).kill();
     }
-    let mut terminal = repl(&cluster);
-    terminal.send("get con\t").unwrap();
-    sees(&mut terminal, "config/color ");
+    completes(&mut repl(&cluster), "get con", "config/color ");
 }
 
 #[test]

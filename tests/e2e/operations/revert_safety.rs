@@ -147,10 +147,11 @@ fn removed_elements_and_keys_that_the_same_entry_has_created_again_come_back() {
 fn a_worker_finds_the_data_of_each_job_that_it_pops() {
     let cluster = Cluster::start(1);
     let mut worker = Redis::ready(&cluster.address(1));
-    worker.eval(
-        "local body = string.rep('x', 750) \
-         for i = 1, 2000 do redis.call('rpush', 'q', i) redis.call('hset', 'q.msgs', i, body) end",
-    );
+    // On a busy machine, a single script could exceed its time limit.
+    let enqueue = "redis.call('rpush', 'q', i) redis.call('hset', 'q.msgs', i, body)";
+    for first in (1..=2000).step_by(100) {
+        worker.eval(&format!("local body = string.rep('x', 750) for i = {first}, {first} + 99 do {enqueue} end"));
+    }
     let source = back_up(&cluster, &cluster.ctl());
 
     for flags in ["--all", "--all --merge left", "--all --overwrite"] {
@@ -202,8 +203,9 @@ fn an_interrupted_merge_repeats_no_job_for_a_user_with_one_prefix() {
     let cluster = Cluster::start_with(1, &["--redis-quota", "2MiB"]);
     let mut client = Redis::ready(&cluster.address(1));
     client.eval(
-        "redis.call('select', 3) redis.call('set', 'one', 1) local job = string.rep('x', 300) \
-         for i = 1, 5000 do redis.call('rpush', 'app:q', job) end",
+        "redis.call('select', 3) redis.call('set', 'one', 1) local jobs = {} \
+         for i = 1, 100 do jobs[i] = string.rep('x', 300) end \
+         for _ = 1, 50 do redis.call('rpush', 'app:q', unpack(jobs)) end",
     );
     let source = back_up(&cluster, &cluster.ctl());
     client.ask("FLUSHALL");
