@@ -176,7 +176,7 @@ impl<D: Disk> Storage<D> {
 
         previous.into_iter().find_map(|(name, before)| {
             let now = *self.expected.stamps.get(&name)?;
-            // A server may replace all but a segment by a new file. Without inode numbers, that looks like any other change.
+            // A server may write a snapshot or its identity again, as a new file. Only inode numbers show the difference.
             let may_be_new_file = now.inode != before.inode || now.inode == 0;
             let is_renewed = segment::number_in(&name).is_none() && may_be_new_file;
             (now != before && !is_renewed).then_some(name)

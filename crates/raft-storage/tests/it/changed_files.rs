@@ -92,6 +92,22 @@ fn a_complete_segment_or_a_small_file_that_is_truncated_is_noticed() {
     assert!(matches!(storage.check_files(), Ok(FileCheck::Lost(path)) if path.ends_with(FIRST_SEGMENT)));
 }
 
+/// That is also how a copy over all files begins, so the log counts as lost too.
+#[test]
+fn a_truncated_identity_is_noticed_and_written_again() {
+    let folder = tempfile::tempdir().unwrap();
+    let (mut storage, _) = Storage::open(FsDisk::open(folder.path()).unwrap(), options(1)).unwrap();
+    let path = folder.path().join("identity");
+    let contents = fs::read(&path).unwrap();
+
+    fs::write(&path, "").unwrap();
+    assert!(matches!(storage.check_files(), Ok(FileCheck::Lost(lost)) if lost.ends_with("identity")));
+    assert_eq!(fs::read(&path).unwrap(), contents);
+
+    storage.rewrite_log(LogPosition::ORIGIN, &[]).unwrap();
+    assert_eq!(storage.check_files().unwrap(), FileCheck::Intact);
+}
+
 #[test]
 fn a_server_stops_if_another_has_started_on_its_disk() {
     let disk = MemDisk::new();
