@@ -110,6 +110,25 @@ fn hash_fields_come_back_with_their_deadlines_and_present_ones_keep_theirs() {
 }
 
 #[test]
+fn a_single_field_is_found_in_the_whole_log_and_comes_back() {
+    let cluster = Cluster::start(1);
+    let archive = Archive::of(&cluster);
+    let _archiver = archive.start("--interval 50ms");
+    archive.wait_for(&cluster);
+    redis(&cluster, "HSET h a 1 b 2");
+    redis(&cluster, "HDEL h b");
+    archive.wait_for(&cluster);
+
+    assert!(!archive.done("log --deletions").contains("redis/0/h"));
+    let log = archive.done("log");
+    let index = field(log.lines().rfind(|line| line.contains("redis/0/h")).unwrap(), "index");
+    archive.done(&format!("extract --removed-by {index} undo"));
+
+    revert(&cluster.ctl(), &format!("--from-backup {}", path(&cluster, "undo")), "--all --merge left", 0);
+    assert_eq!(redis(&cluster, "HVALS h"), [Reply::array(["1", "2"])]);
+}
+
+#[test]
 fn removed_elements_and_keys_that_the_same_entry_has_created_again_come_back() {
     let cluster = Cluster::start(1);
     let ctl = cluster.ctl();
