@@ -75,7 +75,7 @@ spec:
       securityContext: {"fsGroup":7001,"fsGroupChangePolicy":"OnRootMismatch","runAsNonRoot":true,"seccompProfile":{"type":"RuntimeDefault"}}
       containers:
         - name: raftd
-          image: "raftd:0.1.5"
+          image: "raftd:0.1.6"
           securityContext: {"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"readOnlyRootFilesystem":true}
           resources: {"limits":{"memory":"4Gi"},"requests":{"cpu":"1","memory":"4Gi"}}
           terminationMessagePolicy: FallbackToLogsOnError
@@ -151,7 +151,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: "raftd-grow-581346cc"
+  name: "raftd-grow-17c4e43f"
   labels: {"app.kubernetes.io/instance":"raftd","app.kubernetes.io/managed-by":"Helm","app.kubernetes.io/name":"raftd"}
 spec:
   template:
@@ -164,7 +164,7 @@ spec:
       securityContext: {"fsGroup":7001,"fsGroupChangePolicy":"OnRootMismatch","runAsNonRoot":true,"seccompProfile":{"type":"RuntimeDefault"}}
       containers:
         - name: grow
-          image: "raftd:0.1.5"
+          image: "raftd:0.1.6"
           securityContext: {"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"readOnlyRootFilesystem":true}
           resources: {"limits":{"cpu":"500m","memory":"256Mi"},"requests":{"cpu":"50m","memory":"64Mi"}}
           terminationMessagePolicy: FallbackToLogsOnError
