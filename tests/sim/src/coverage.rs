@@ -85,6 +85,7 @@ counts! {
     WipedAdmitted => "replaced disks that became voters again",
     FilesDeleted => "directories from which files were deleted under a running server",
     FilesRewritten => "of those, the ones that were written again",
+    MarkRead => "restarts on a disk that was marked as outdated",
     RolledBack => "disks that were rolled back, and gave up their IDs",
     CloneRejected => "handshakes of a clone beside its original",
     CloneHeard => "handshakes of a clone whose original was out of reach",

@@ -31,6 +31,8 @@ const MAX_DISKS: usize = 256;
 pub(crate) struct Witness {
     disks: BTreeMap<(NodeId, DiskId), Witnessed>,
     standing: Standing,
+    /// Whether the disk was found to be outdated, and the driver has not been asked to mark it yet.
+    is_mark_due: bool,
     testify_at: Instant,
 }
 
@@ -69,6 +71,10 @@ impl Witness {
 
     pub(super) const fn note_outdated(&mut self) {
         self.standing = Standing::Outdated;
+    }
+
+    pub(crate) fn take_due_mark(&mut self) -> bool {
+        std::mem::take(&mut self.is_mark_due)
     }
 
     /// Whether this server must stop, and return with a new disk ID. An outdated leader cannot wait: it would go on
@@ -190,6 +196,7 @@ impl Witness {
 
         if let Some(evidence) = forgotten(shared, promises) {
             self.note_outdated();
+            self.is_mark_due = true;
             shared.events.push(NodeEvent::DiskOutdated { witness, evidence });
         }
     }

@@ -36,6 +36,8 @@ pub struct Work<M> {
     pub machine_jobs: Vec<MachineJob>,
     /// Reads of evicted entries, which may finish in any order.
     pub log_reads: Vec<LogRead>,
+    /// Whether to call [`raft_storage::mark_outdated`] at once. It must not queue behind jobs that wait for space.
+    pub marks_disk: bool,
 
     /// Frames for clients, and connections to close.
     pub replies: Replies,
@@ -79,6 +81,7 @@ impl<M> Work<M> {
             snapshot_jobs: Vec::new(),
             machine_jobs: Vec::new(),
             log_reads: Vec::new(),
+            marks_disk: false,
             replies: Replies::default(),
             events: Vec::new(),
             next: Next::Drain,
@@ -97,6 +100,7 @@ impl<M> Work<M> {
             snapshot_jobs,
             machine_jobs,
             log_reads,
+            marks_disk,
             replies,
             events,
             next: _,
@@ -105,8 +109,9 @@ impl<M> Work<M> {
         let has_nothing_for_peers = links.is_none() && messages.is_empty() && inquiries.is_empty() && search.is_none();
         let has_no_jobs = disk_jobs.is_empty() && snapshot_jobs.is_empty() && machine_jobs.is_empty();
         let has_no_replies = replies.frames.is_empty() && replies.closed.is_empty();
+        let has_nothing_for_disk = has_no_jobs && log_reads.is_empty() && !marks_disk;
 
-        has_nothing_for_peers && has_no_jobs && log_reads.is_empty() && has_no_replies && events.is_empty()
+        has_nothing_for_peers && has_nothing_for_disk && has_no_replies && events.is_empty()
     }
 }
 

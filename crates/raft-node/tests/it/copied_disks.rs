@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use raft_core::NodeId;
 use raft_node::NodeEvent;
+use raft_node::cluster::Trouble;
 use raft_node::driver::PeerEvent;
 use raft_storage::MemDisk;
 
@@ -93,4 +94,19 @@ fn the_leader_knows_of_forgotten_starts() {
     }
 
     assert!(start_on(&mut cluster, id, copy, leader).unwrap().contains("was started 3 times"));
+}
+
+#[test]
+fn an_outdated_disk_stays_so_after_a_power_failure() {
+    let mut cluster = Cluster::formed(3, 1);
+    let (leader, [id, _]) = (cluster.leader(), followers(&cluster));
+    let copy = cluster.server(id).disk.copy();
+    cluster.write(1);
+    cluster.settle();
+    assert!(start_on(&mut cluster, id, copy, leader).is_some());
+
+    cluster.crash(id);
+    cluster.start(id);
+
+    assert_eq!(cluster.replica(id).trouble(), Some(Trouble::DiskOutdated));
 }

@@ -23,6 +23,7 @@ const LATER: Instant = Instant(10_000_000_000);
 struct Double {
     server: KvServer,
     identity: PeerIdentity,
+    disk: MemDisk,
 }
 
 impl Double {
@@ -34,6 +35,14 @@ impl Double {
         loop {
             let work = self.server.drain(LATER);
             messages.extend(work.messages.into_iter().map(|(to, message)| (index_of(to), message)));
+
+            if work.marks_disk {
+                raft_storage::mark_outdated(&mut self.disk).expect("a copy has no faults");
+            }
+            if matches!(work.next, Next::Fail(NodeError::DiskOutdated)) {
+                raft_storage::renounce_identity(&mut self.disk).expect("a copy has no faults");
+            }
+
             if !matches!(work.next, Next::Drain) {
                 return (messages, work.next);
             }
@@ -74,6 +83,16 @@ impl World {
         let announced = process.server.handshakes().lock().announcement_to(old.identity.id);
         old.server.step(LATER, PeerEvent::Announced { from, announced }.into());
         let (mut sent, _) = old.run();
+
+        // After a power failure, only the mark says what the disk has forgotten.
+        if self.random.chance(500) {
+            drop(old);
+            copy.crash(|_, _| 0);
+            let Some(restarted) = self.start_double(node, &copy) else { return };
+            old = restarted;
+            self.coverage.count(Count::MarkRead);
+        }
+
         old.server.step(LATER, PeerEvent::Message { from, message: PeerMessage::Raft(heartbeat) }.into());
         let (replies, end) = old.run();
         sent.extend(replies);
@@ -86,7 +105,6 @@ impl World {
 
         self.coverage.count(Count::RolledBack);
         self.lose_power(node, SECONDS);
-        raft_storage::renounce_identity(copy.clone()).expect("a copy has no faults");
         let machine = self.node_mut(node);
         machine.disk = copy;
         machine.disk_state = DiskState::Rotten;
@@ -114,7 +132,7 @@ impl World {
         let disk = started.storage.identity().disk;
         let identity = PeerIdentity { id: self.node(node).id, disk, incarnation: started.storage.incarnation() };
         let is_member = started.server.replica().raft().is_some() && self.node(node).disk_id == Some(disk);
-        is_member.then_some(Double { server: started.server, identity })
+        is_member.then_some(Double { server: started.server, identity, disk: copy.clone() })
     }
 
     /// Returns whether the server at `peer` accepts a link from the double.

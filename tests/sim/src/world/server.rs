@@ -286,6 +286,7 @@ impl World {
             snapshot_jobs,
             machine_jobs,
             log_reads,
+            marks_disk,
             replies,
             events,
             next,
@@ -315,6 +316,11 @@ impl World {
         process.snapshot_jobs.extend(snapshot_jobs);
         self.begin_log_reads(node, process, log_reads);
         assert!(machine_jobs.is_empty(), "the store is in memory, and only a durable machine has jobs");
+
+        // A real node only warns if this fails.
+        if marks_disk {
+            let _ = raft_storage::mark_outdated(self.node(node).disk.clone());
+        }
 
         for (connection, frame) in replies.frames {
             self.send_reply(connection, frame);

@@ -176,6 +176,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             snapshot_jobs,
             machine_jobs,
             log_reads,
+            marks_disk,
             replies,
             events,
             next,
@@ -200,15 +201,14 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
         self.jobs.submit_log_reads(log_reads);
 
         self.send_replies(replies);
-        for event in events {
-            // An outdated node serves nobody, so it may wait for its disk.
-            if matches!(event, NodeEvent::DiskOutdated { .. })
-                && let Err(error) = raft_storage::mark_outdated(&mut self.disk)
-            {
-                self.logger
-                    .warn(Subject::Node, format!("{error}; do not restart this node before the others have a leader"));
-            }
 
+        // An outdated node serves nobody, so it may wait for its disk.
+        if marks_disk && let Err(error) = raft_storage::mark_outdated(&mut self.disk) {
+            let warning = format!("{error}; do not restart this node before the others have a leader");
+            self.logger.warn(Subject::Node, warning);
+        }
+
+        for event in events {
             self.logger.event(&event);
             // There may be no subscriber.
             let _ = self.events.send(event);

@@ -56,6 +56,7 @@ impl<P: Program> Rig<P> {
             snapshot_jobs,
             machine_jobs,
             log_reads,
+            marks_disk,
             replies,
             events,
             next,
@@ -78,6 +79,11 @@ impl<P: Program> Rig<P> {
 
         running.frames.extend(replies.frames);
         self.server(id).events.extend(events);
+
+        // A real node only warns if this fails.
+        if marks_disk {
+            let _ = raft_storage::mark_outdated(&mut self.server(id).disk);
+        }
 
         for inquiry in inquiries {
             self.answer_inquiry(id, inquiry);

@@ -143,8 +143,14 @@ impl<P: Program> Rig<P> {
     }
 
     /// Ends a process that cannot continue. That is expected if one of its disks was made to fail.
-    pub(super) fn fail(&mut self, id: NodeId, error: NodeError) {
+    pub(super) fn fail(&mut self, id: NodeId, mut error: NodeError) {
         let site = self.server(id);
+        if matches!(error, NodeError::DiskOutdated)
+            && let Err(failure) = raft_storage::renounce_identity(&mut site.disk)
+        {
+            error = failure.into();
+        }
+
         let has_lost_power = site.disk.heal() | site.host.disk.heal();
         if !has_lost_power {
             self.program.handle_failure(id, error);
