@@ -19,3 +19,7 @@ mod release_87efcc7;
 #[rustfmt::skip]
 #[path = "releases/aa91de5/api.rs"]
 mod release_aa91de5;
+
+#[rustfmt::skip]
+#[path = "releases/b4c9c83/api.rs"]
+mod release_b4c9c83;

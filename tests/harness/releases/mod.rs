@@ -14,6 +14,7 @@ mod redis_commands;
 mod scenarios;
 mod session;
 mod transcript;
+mod trouble_commands;
 
 use std::path::{Path, PathBuf};
 

@@ -51,6 +51,22 @@ pub(super) const CHANGE: &str = "
     redis XGROUP CREATECONSUMER stream workers idle
 ";
 
+/// Fields with deadlines in the year 2100, and with ones that have passed.
+pub(super) const WRITE_FIELDS: &str = "
+    redis HSET fields lasting 1 early 2 late 3 persisted 4 expired 5 ; HSET emptied only 1
+    redis HPEXPIREAT fields 4102444800123 FIELDS 2 early persisted ; HEXPIREAT fields 4102444900 FIELDS 1 late
+    redis HPERSIST fields FIELDS 1 persisted ; HPEXPIRE fields 1 FIELDS 1 expired ; HPEXPIRE emptied 1 FIELDS 1 only
+";
+
+pub(super) const READ_FIELDS: &str = "
+    redis HMGET fields lasting early late persisted expired ; HGET emptied only
+    redis HPEXPIRETIME fields FIELDS 5 lasting early late persisted expired
+";
+
+pub(super) const CHANGE_FIELDS: &str = "
+    redis HINCRBY fields early 1 ; HSET fields late again ; HEXPIREAT fields 4102445000 NX FIELDS 2 lasting early
+";
+
 /// Sends `commands` on one connection, and returns a line of JSON for each reply.
 pub(super) fn replies(address: &str, commands: &str) -> Vec<String> {
     let mut redis = Redis::ready(address);

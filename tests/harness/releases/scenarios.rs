@@ -6,9 +6,10 @@ use std::path::{Path, PathBuf};
 use serde_json::Value;
 
 use super::commands::commands;
-use super::redis_commands::{CHANGE, LOAD_SCRIPT, READ, WRITE};
+use super::redis_commands::{CHANGE, CHANGE_FIELDS, LOAD_SCRIPT, READ, READ_FIELDS, WRITE, WRITE_FIELDS};
 use super::session::{Session, copy};
 use super::transcript::{Output, Transcript};
+use super::trouble_commands::{INTERRUPT_REVERTS, QUOTAS, RESUME_REVERTS, ROLL_BACK, START_OUTDATED};
 use super::{ANSWERS, archive_commands, entries, folder, init_commands};
 use crate::patience::eventually;
 use crate::programs::Programs;
@@ -23,7 +24,7 @@ const TRIES: u32 = 2_000;
 /// Creates a situation in an empty folder, and returns the commands to record, one a line.
 type Scenario = fn(&mut Session) -> String;
 
-const SCENARIOS: [(&str, Scenario); 15] = [
+const SCENARIOS: [(&str, Scenario); 18] = [
     ("log", log),
     ("snapshot", snapshot),
     ("backup", backup),
@@ -38,6 +39,9 @@ const SCENARIOS: [(&str, Scenario); 15] = [
     ("redis-snapshot", redis_in_a_snapshot),
     ("archive", archive),
     ("init", init),
+    ("redis-fields", redis_fields),
+    ("outdated", outdated),
+    ("revert", revert),
     ("commands", commands),
 ];
 
@@ -535,4 +539,54 @@ fn archive(session: &mut Session) -> String {
 fn init(session: &mut Session) -> String {
     run_all(session, init_commands::CREATE);
     init_commands::RUN.to_owned()
+}
+
+// --- the situations since 0.1.5, whose hash fields expire, and which marks disks and keeps journals ------------------
+
+/// Hash fields with deadlines: of database 0 in a snapshot and in a backup, and of database 1 in the log.
+fn redis_fields(session: &mut Session) -> String {
+    let member = session.cluster().member(1);
+    session.run(&format!("start 1 --cluster {member} {SNAPSHOTS}"));
+    session.run(AWAIT_LEVEL);
+    run_all(session, WRITE_FIELDS);
+    fill_until_compacted(session, "raftctl");
+    session.run("raftctl backup monday.raftd");
+
+    let in_second = |commands: &str| commands.replace("redis ", "redis SELECT 1 ; ");
+    session.run("stop");
+    session.run(&format!("start 1 {SMALL}"));
+    run_all(session, &in_second(WRITE_FIELDS));
+
+    let usage = format!("{READ_FIELDS}{CHANGE_FIELDS}{READ_FIELDS}");
+    let start = format!("start 1\n({AWAIT_LEVEL}) > /dev/null");
+    let restore =
+        "rm -r n1; raftd restore --from monday.raftd --data-dir n1 --id 1 --cluster 1=127.0.0.1:7001 > /dev/null";
+    format!("{}{start}\n{usage}{}stop\n{restore}\n{start}\n{usage}stop", files("n1"), in_second(&usage))
+}
+
+/// Three nodes, one of which was rolled back and knows it.
+fn outdated(session: &mut Session) -> String {
+    let list = [1, 2, 3].map(|id| session.cluster().member(id)).join(",");
+    session.run(&format!("start 1 2 3 --cluster {list} {SMALL}"));
+
+    run_all(session, ROLL_BACK);
+    START_OUTDATED.to_owned()
+}
+
+/// A single node with the journals of two interrupted reverts, one in each keyspace.
+fn revert(session: &mut Session) -> String {
+    let member = session.cluster().member(1);
+    session.run(&format!("start 1 --cluster {member} {QUOTAS}"));
+    session.run(AWAIT_LEVEL);
+
+    let push = format!("redis RPUSH queue{}", " digits:300".repeat(1_000));
+    (0..5).for_each(|_| _ = session.run(&push));
+    run_all(session, INTERRUPT_REVERTS);
+
+    // That of Redis would expire after a week of the wall clock.
+    let found: Value = serde_json::from_str(&session.run("redis KEYS raftctl:reverting:*").concat()).expect("JSON");
+    let journal = found.get("reply").and_then(Value::as_str).expect("there is a journal");
+    assert_eq!(session.run(&format!("redis PERSIST {journal}")), [r#"{"reply":"1"}"#]);
+
+    format!("start 1 {QUOTAS}\n({AWAIT_LEVEL}) > /dev/null\n{RESUME_REVERTS}")
 }
