@@ -1,5 +1,5 @@
 //! A test bench: an executor whose log commits at once, with a clock that the test moves. A follower applies the same entries,
-//! and must have the same state after each.
+//! and must have the same state after each. Connections have sessions, as those at a node's port do.
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,9 +12,14 @@ use bytes::Bytes;
 use redis_state::{Entry, FIELD_EXPIRY_LEVEL, Progress, State};
 
 use crate::batches::Request;
+use crate::clients::Dispatch;
 use crate::environment::{Anybody, ClientId, Clock, Peer, Settings, User};
-use crate::executor::{Actions, Executor};
+use crate::executor::{Executor, Round};
 use crate::server::Login;
+use crate::sessions::{InputBudget, Session, SessionId};
+
+/// A connection here moves at once or never, so no job waits for its worker.
+const PATIENCE: Duration = Duration::ZERO;
 
 #[derive(Clone, Debug)]
 struct ManualClock(Rc<Cell<Duration>>);
@@ -41,8 +46,18 @@ pub struct Bench {
     replicas: [State; 2],
     settings: Settings,
     clock: ManualClock,
-    /// What each connection has not read yet, and how much it has read.
-    connections: BTreeMap<ClientId, (Vec<u8>, u64)>,
+    connections: BTreeMap<ClientId, Connection>,
+    budget: Rc<InputBudget>,
+}
+
+/// What the node that has a client's socket knows of it.
+#[derive(Debug, Default)]
+struct Connection {
+    /// `None` as behind a follower of an earlier release.
+    session: Option<(Session, Peer)>,
+    unread: Vec<u8>,
+    /// By the present executor.
+    delivered_bytes: u64,
 }
 
 impl Default for Bench {
@@ -60,7 +75,11 @@ fn apply([leader, follower]: &mut [State; 2], entry: &Bytes) -> Progress {
 fn begin(replicas: &mut [State; 2], settings: &Settings, clock: &ManualClock) -> Executor {
     let epoch = apply(replicas, &Entry::Begin.encode()).epoch;
     let [leader, _] = replicas;
-    Executor::new(leader.draft(epoch).expect("it has just begun"), settings.clone(), Box::new(clock.clone()), epoch)
+    let draft = leader.draft(epoch).expect("it has just begun");
+
+    let mut executor = Executor::new(draft, settings.clone(), Box::new(clock.clone()), epoch);
+    executor.enable_sessions(PATIENCE);
+    executor
 }
 
 impl Bench {
@@ -76,6 +95,7 @@ impl Bench {
             logins: Vec::new(),
             closed: BTreeSet::new(),
             replicas,
+            budget: InputBudget::within(settings.buffer_bytes),
             settings,
             clock,
             connections: BTreeMap::new(),
@@ -102,16 +122,64 @@ impl Bench {
 
     /// Opens a connection of this user.
     pub fn connect_as(&mut self, user: Arc<dyn User>) -> ClientId {
-        let id = ClientId(self.connections.len() as u64 + 1);
-        self.connections.insert(id, Default::default());
-        self.executor
-            .handle_connected(id, Peer { address: SocketAddr::from((Ipv4Addr::LOCALHOST, id.0 as u16)), user });
+        let (id, peer) = self.next_client(user);
+        let session = Session::new(SessionId { gateway: 1, connection: id.0 }, Rc::clone(&self.budget));
+
+        self.connections.insert(id, Connection { session: Some((session, peer)), ..Connection::default() });
+        self.attach(id);
         id
+    }
+
+    /// Opens a connection as a follower of an earlier release relays it. It ends with its executor.
+    #[doc(hidden)]
+    pub fn connect_without_session(&mut self) -> ClientId {
+        let (id, peer) = self.next_client(Arc::new(Anybody));
+
+        self.connections.insert(id, Connection::default());
+        self.executor.handle_connected(id, peer);
+        id
+    }
+
+    fn next_client(&self, user: Arc<dyn User>) -> (ClientId, Peer) {
+        let id = ClientId(self.connections.len() as u64 + 1);
+        (id, Peer { address: SocketAddr::from((Ipv4Addr::LOCALHOST, id.0 as u16)), user })
+    }
+
+    fn attach(&mut self, id: ClientId) {
+        let generation = self.state().progress().epoch;
+        let Some(Connection { session: Some((session, peer)), delivered_bytes, .. }) = self.connections.get_mut(&id)
+        else {
+            return;
+        };
+        let (ticket, unanswered) = session.attach(generation);
+        *delivered_bytes = 0;
+
+        self.executor.handle_attached(id, peer.clone(), &ticket);
+        if !unanswered.is_empty() {
+            self.executor.handle_input(id, unanswered);
+        }
+    }
+
+    /// Passes on bytes of a connection, and executes nothing yet.
+    #[doc(hidden)]
+    pub fn give(&mut self, id: ClientId, bytes: &[u8]) {
+        if let Some(Connection { session: Some((session, _)), .. }) = self.connections.get_mut(&id) {
+            session.note_input(bytes);
+        }
+        self.executor.handle_input(id, bytes.into());
+    }
+
+    /// Ends a connection, as its client may.
+    #[doc(hidden)]
+    pub fn disconnect(&mut self, id: ClientId) {
+        if self.closed.insert(id) {
+            self.executor.handle_disconnected(id);
+        }
     }
 
     /// Sends bytes on a connection, and reads all that it has received since it last did.
     pub fn send(&mut self, id: ClientId, bytes: &[u8]) -> Vec<u8> {
-        self.executor.handle_input(id, bytes.into());
+        self.give(id, bytes);
         self.settle();
         let mut received = Vec::new();
         while let pages @ [_, ..] = &*self.read_once(id) {
@@ -123,12 +191,18 @@ impl Bench {
     /// Reads what was delivered to a connection so far. Of a long reply, that is a few pages.
     #[doc(hidden)]
     pub fn read_once(&mut self, id: ClientId) -> Vec<u8> {
-        let (unread, read_bytes) = self.connections.entry(id).or_default();
-        let received = std::mem::take(unread);
-        *read_bytes += received.len() as u64;
-        self.executor.handle_written(id, *read_bytes);
+        let received = self.take_received(id);
+        let delivered_bytes = self.connections.get(&id).map_or(0, |connection| connection.delivered_bytes);
+
+        self.executor.handle_written(id, delivered_bytes);
         self.settle();
         received
+    }
+
+    /// The same without a report to the executor, which asks for none after a short reply.
+    #[doc(hidden)]
+    pub fn take_received(&mut self, id: ClientId) -> Vec<u8> {
+        std::mem::take(&mut self.connections.entry(id).or_default().unread)
     }
 
     /// Moves the clocks.
@@ -149,12 +223,31 @@ impl Bench {
         self.settle();
     }
 
+    /// The same, but the connections go on at the next executor if they can, as when the leader crashes and their node does not.
+    #[doc(hidden)]
+    pub fn replace_leader(&mut self) {
+        self.settle();
+        let settled = self.executor.settled();
+        self.executor = begin(&mut self.replicas, &self.settings, &self.clock);
+
+        let open = Vec::from_iter(self.connections.keys().copied().filter(|id| !self.closed.contains(id)));
+        for id in open {
+            let session = self.connections.get_mut(&id).and_then(|connection| connection.session.as_mut());
+            if session.is_some_and(|(session, _)| session.detach(settled).is_ok()) {
+                self.attach(id);
+            } else {
+                self.closed.insert(id);
+            }
+        }
+        self.settle();
+    }
+
     /// Carries out the executor's actions until it has none.
     pub fn settle(&mut self) {
         loop {
-            let Actions { requests, deliveries, logins } = self.executor.flush();
+            let Round { requests, dispatches, logins } = self.executor.work();
             self.logins.extend(logins);
-            if requests.is_empty() && deliveries.is_empty() {
+            if requests.is_empty() && dispatches.is_empty() {
                 return;
             }
             for request in requests {
@@ -164,12 +257,22 @@ impl Bench {
                 };
                 self.executor.handle_answer(&request, Some(progress));
             }
-            for delivery in deliveries {
-                self.connections.entry(delivery.client).or_default().0.extend(delivery.bytes);
-                if delivery.close.is_some() && self.closed.insert(delivery.client) {
-                    self.executor.handle_disconnected(delivery.client);
-                }
+            for dispatch in dispatches {
+                self.receive(dispatch);
             }
+        }
+    }
+
+    fn receive(&mut self, Dispatch { delivery, notice }: Dispatch) {
+        let connection = self.connections.entry(delivery.client).or_default();
+        if let Some(((session, _), notice)) = connection.session.as_mut().zip(notice) {
+            session.handle(notice);
+        }
+        connection.delivered_bytes += delivery.bytes.len() as u64;
+        connection.unread.extend(delivery.bytes);
+
+        if delivery.close.is_some() {
+            self.disconnect(delivery.client);
         }
     }
 }

@@ -69,7 +69,7 @@ pub use bench::Bench;
 pub use clients::Dispatch;
 pub use clients::{Close, Delivery};
 #[doc(hidden)]
-pub use closures::{Closures, Reason};
+pub use closures::{Cause, Closures, Reason};
 pub use environment::{Anybody, ClientId, Clock, Cluster, Peer, Right, Settings, Standing, User};
 #[doc(hidden)]
 pub use environment::{Appearance, Host, Mode, Process};

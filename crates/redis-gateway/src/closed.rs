@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use redis_engine::{Closures, Reason};
+use redis_engine::{Cause, Closures, Reason};
 use tokio::sync::Notify;
 use tokio::time::sleep;
 use tracing::{info, warn};
@@ -14,20 +14,18 @@ use tracing::{info, warn};
 const LOG_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(crate) const LEADER_CHANGED: Reason =
-    Reason { label: "leader_changed", text: "this node gives up or has lost the leadership" };
+    Reason { cause: Cause::LeaderChanged, text: "this node gives up or has lost the leadership" };
 pub(crate) const EPOCH_ENDED: Reason =
-    Reason { label: "epoch_ended", text: "the log has committed nothing for 10 s, or another executor has begun" };
+    Reason { cause: Cause::EpochEnded, text: "the log has committed nothing for 10 s, or another executor has begun" };
 pub(crate) const DISK_HAS_SPACE: Reason =
-    Reason { label: "epoch_ended", text: "the disk has space again, so an executor that can write takes over" };
+    Reason { cause: Cause::EpochEnded, text: "the disk has space again, so an executor that can write takes over" };
 pub(crate) const NO_NEXT_LEADER: Reason =
-    Reason { label: "no_leader", text: "no new leader was found in time; check that a majority of the nodes runs" };
+    Reason { cause: Cause::NoLeader, text: "no new leader was found in time; check that a majority of the nodes runs" };
 pub(crate) const OUT_OF_FILES: Reason = refused("the process can open no more files; raise `ulimit -n`");
-
-const REFUSED: &str = "refused";
 
 /// For a connection that gets nothing but an error.
 pub(crate) const fn refused(error: &'static str) -> Reason {
-    Reason { label: REFUSED, text: error }
+    Reason { cause: Cause::Refused, text: error }
 }
 
 #[derive(Debug, Default)]
@@ -39,7 +37,8 @@ pub(crate) struct Closed {
 
 impl Closed {
     pub(crate) fn add(&self, reason: Reason, closures: Closures) {
-        *self.totals.lock().unwrap_or_else(PoisonError::into_inner).entry(reason.label).or_default() += closures.count;
+        *self.totals.lock().unwrap_or_else(PoisonError::into_inner).entry(reason.cause.label()).or_default() +=
+            closures.count;
         let mut unlogged = self.unlogged.lock().unwrap_or_else(PoisonError::into_inner);
         unlogged.entry(reason).and_modify(|earlier| earlier.count += closures.count).or_insert(closures);
         self.added.notify_one();
@@ -55,7 +54,7 @@ impl Closed {
     }
 
     pub(crate) fn refused(&self) -> u64 {
-        self.totals().get(REFUSED).copied().unwrap_or_default()
+        self.totals().get(Cause::Refused.label()).copied().unwrap_or_default()
     }
 
     pub(crate) async fn keep_logging(&self) {
@@ -71,9 +70,9 @@ impl Closed {
         for (reason, Closures { count, first }) in unlogged {
             let is_routine = [LEADER_CHANGED, DISK_HAS_SPACE, Reason::STOPPING].contains(&reason);
             if is_routine {
-                info!(count, %first, reason = reason.label, "closed Redis connections: {}", reason.text);
+                info!(count, %first, reason = reason.cause.label(), "closed Redis connections: {}", reason.text);
             } else {
-                warn!(count, %first, reason = reason.label, "closed Redis connections: {}", reason.text);
+                warn!(count, %first, reason = reason.cause.label(), "closed Redis connections: {}", reason.text);
             }
         }
     }

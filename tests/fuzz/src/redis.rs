@@ -128,13 +128,13 @@ pub fn redis_commands(bytes: &[u8]) {
         for line in bytes.split(|byte| *byte == b'\n') {
             match line {
                 [b'#'] => {
-                    bench.fail_over();
-                    connections = connections.map(|_| bench.connect());
+                    bench.replace_leader();
+                    connections = connections.map(|id| if bench.closed.contains(&id) { bench.connect() } else { id });
                 }
                 [b'+'] => bench.advance(Duration::from_secs(1)),
                 [b'!', _, number] => {
                     if let Some(id) = connections.get_mut(usize::from(number % 3)) {
-                        bench.executor.handle_disconnected(*id);
+                        bench.disconnect(*id);
                         *id = bench.connect();
                     }
                 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use kv_service::{ClientService, KvMachine, ServiceLimits};
 use raft_core::{ClusterId, Configuration, DiskId, Incarnation, Instant, Member, NodeId};
 use raft_net::{Frame, LinkKind};
-use raft_node::driver::{ClientEvent, Event, LogPlace, PeerEvent, Work};
+use raft_node::driver::{ClientEvent, Event, PeerEvent, Work};
 use raft_node::testing::Host;
 use raft_node::testing::rig::{Program, ReplicaOf, Rig, ServerOf};
 use raft_node::{ConnectionId, NodeConfig, NodeError, PeerIdentity, PeerMessage};
@@ -98,7 +98,6 @@ impl LoneServer {
             snapshot_chunk_bytes: 1 << 10,
             ..NodeConfig::alone("")
         };
-        rig.log_place = LogPlace::Memory;
         rig.played = (1..=members).map(node).collect();
         rig.add_joining_node(id, &[]);
         rig.server(id).disk = disk;

@@ -26,13 +26,13 @@ impl Side for Ours {
         match event {
             Event::Send(index, bytes) => {
                 let id = connections.get(*index).context("no such connection")?;
-                bench.executor.handle_input(*id, bytes.as_slice().into());
+                bench.give(*id, bytes);
             }
             Event::Reconnect(index) => {
                 let id = connections.get_mut(*index).context("no such connection")?;
                 bench.executor.handle_input_ended(*id);
                 bench.settle();
-                bench.executor.handle_disconnected(*id);
+                bench.disconnect(*id);
                 *id = bench.connect();
             }
             Event::SetTime(now_ms) => bench.set_time(Duration::from_millis(*now_ms)),

@@ -77,7 +77,12 @@ fn only_the_keys_of_a_rejected_command_are_cut_short() {
 
 #[test]
 fn a_blocking_pop_is_recorded_once_when_it_is_served_even_if_it_was_postponed() {
-    let mut bench = audited_after("RPUSH jobs a; BLPOP jobs 0");
+    let mut bench = audited_after("RPUSH jobs a");
+    // A handover waits only for a worker that cannot take its job along.
+    let worker = bench.connect_without_session();
+    bench.ask(worker, "BLPOP jobs 0");
+    assert_eq!(records(&mut bench.executor), "0 blpop jobs Ok");
+
     bench.run("BLPOP jobs 0");
     bench.executor.prepare_handover();
     bench.run("RPUSH jobs b");

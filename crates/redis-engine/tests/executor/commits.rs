@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use rand_core::{Rng, SeedableRng};
 use rand_pcg::Pcg64Mcg;
-use redis_engine::{Anybody, ClientId, Clock, Executor, Peer, Request, Settings};
-use redis_state::{Entry, State};
+use redis_engine::{Anybody, ClientId, Clock, Executor, InputBudget, Peer, Request, Session, SessionId, Settings};
+use redis_state::{Entry, FIELD_EXPIRY_LEVEL, State};
 
 use crate::support::{lines, text};
 
@@ -48,11 +48,16 @@ impl Node {
     pub(crate) fn with(settings: Settings) -> Self {
         let (mut state, clock) = (State::default(), TestClock::default());
         clock.now.set(Duration::from_secs(1));
+        state.set_feature_level(FIELD_EXPIRY_LEVEL);
         let epoch = state.apply(&Entry::Begin.encode()).epoch;
+        let budget = InputBudget::within(settings.buffer_bytes);
+
         let mut executor = Executor::new(state.draft(epoch).unwrap(), settings, Box::new(clock.clone()), 1);
+        executor.enable_sessions(Duration::ZERO);
         for id in 0..2 {
             let peer = Peer { address: SocketAddr::from(([127, 0, 0, 1], 1)), user: Arc::new(Anybody) };
-            executor.handle_connected(ClientId(id), peer);
+            let (ticket, _) = Session::new(SessionId { gateway: 1, connection: id }, Rc::clone(&budget)).attach(1);
+            executor.handle_attached(ClientId(id), peer, &ticket);
         }
         Self { executor, state, clock, requests: Vec::new(), received: Default::default(), credit_bytes: [0; 2] }
     }
@@ -232,7 +237,10 @@ fn a_large_transaction_is_in_the_state_whole_or_not_at_all() {
     }
     node.settle();
     assert!(node.state.progress().parts > 1);
-    assert_eq!(node.state.tree().len(), 3);
+    node.send(1, "DBSIZE; STRLEN c");
+    node.settle();
+    assert_eq!(node.take(1), ":3 :3000001");
+    assert!(node.state.tree().size_bytes() > 6_000_000);
 }
 
 #[test]

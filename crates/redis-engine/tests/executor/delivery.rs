@@ -5,7 +5,7 @@ use std::time::Duration;
 use redis_engine::{Bench, ClientId, Reason};
 use redis_resp::Reply;
 
-use crate::support::{MIB, Talk, bench_with, client_bytes, closures, fill, stored, strings};
+use crate::support::{MIB, Talk, bench_with, client_bytes, closures, fill, stored_data, strings};
 
 /// So many elements of a kilobyte exceed the buffers of [`small_node`] several times.
 const ELEMENTS: usize = 4_000;
@@ -124,18 +124,21 @@ fn a_long_request_of_another_client_is_no_stall() {
 
 #[test]
 fn a_committed_reply_outlasts_its_epoch_and_nothing_else_does() {
-    let (mut bench, id) = with_backlog(small_node());
-    let idle = bench.connect();
+    let mut bench = small_node();
+    fill(&mut bench, ELEMENTS, "RPUSH k $");
+    // A session would move to the next executor.
+    let [id, idle] = [(); 2].map(|()| bench.connect_without_session());
     bench.send_unread(id, "LPOP k 9999; PING");
     bench.executor.handle_input(idle, b"INCR n\r\n"[..].into());
     assert_eq!(bench.executor.flush().requests.len(), 1);
     bench.executor.end(Reason::STOPPING);
-    assert_eq!([bench.ask(idle, ""), bench.run("GET n")], ["", ""]);
-    assert_eq!(bench.closed.len(), 3);
+    let late = bench.connect_without_session();
+    assert_eq!([bench.ask(idle, ""), bench.ask(late, "GET n")], ["", ""]);
+    assert_eq!(bench.closed, [idle, late].into());
     let received = bench.send(id, b"");
     assert_is_backlog(&received);
     assert!(received.ends_with(b"4000\r\n"));
-    assert_eq!(bench.executor.statistics().clients, 0);
+    assert!(bench.closed.contains(&id));
 }
 
 #[test]
@@ -155,7 +158,7 @@ fn a_receipt_after_a_listing_waits_for_its_own_reply() {
 fn a_command_without_room_undoes_its_transaction_or_script() {
     let mut bench = small_node();
     bench.run("SADD k a; SET n 1");
-    let before = stored(&bench);
+    let before = stored_data(&bench);
     for request in [
         "MULTI; INCR n; SRANDMEMBER k -99999999; DEL k; EXEC",
         "EVAL \"redis.call('incr', 'n') redis.pcall('srandmember', 'k', -99999999) redis.call('del', 'k')\" 0",
@@ -163,6 +166,6 @@ fn a_command_without_room_undoes_its_transaction_or_script() {
     ] {
         let replies = bench.run(request);
         assert!(replies.ends_with("needs more than 64 MiB of memory and was undone; ask for less"), "{replies}");
-        assert!(stored(&bench) == before);
+        assert!(stored_data(&bench) == before);
     }
 }

@@ -15,9 +15,13 @@ enum Awaited {
     Commit,
 }
 
+/// Its first run stores it, and so is a write.
+const SCRIPT: &str = "EVAL \"return redis.call('GET', 'b')\" 0";
+
 fn with_data() -> Node {
     let mut node = Node::new();
     node.send(0, DATA);
+    node.send(0, SCRIPT);
     node.settle();
     node.take(0);
     node
@@ -62,9 +66,8 @@ fn replies_without_data_wait_for_no_other_client() {
 
 #[test]
 fn reads_of_other_keys_wait_only_for_a_proof() {
-    let script = "EVAL \"return redis.call('GET', 'b')\" 0";
     let requests =
-        ["GET b", "GET none", "HGETALL h", "SELECT 1; GET a", "SETNX b 3", "WATCH b; MULTI; GET b; EXEC", script];
+        ["GET b", "GET none", "HGETALL h", "SELECT 1; GET a", "SETNX b 3", "WATCH b; MULTI; GET b; EXEC", SCRIPT];
     check("SET a 3", &requests, &Awaited::Proof);
     check("SET a 3", &["HELLO 3", "ROLE", "SENTINEL masters"], &Awaited::Proof);
 }

@@ -6,7 +6,7 @@ use redis_engine::{Bench, Standing};
 use redis_state::usage::Cursor;
 use redis_state::{FIELD_EXPIRY_LEVEL, Snapshot};
 
-use crate::support::{Talk, stored};
+use crate::support::{Talk, stored, stored_data};
 use crate::users::user;
 
 /// So soon after a request, nothing expires in the background yet.
@@ -28,7 +28,7 @@ fn the_commands_and_the_version_follow_the_feature_level() {
     assert_eq!(bench.run(versions).matches("7.2.4").count(), 2);
 
     assert!(bench.run("MULTI; HSET h a 1; HEXPIRE h 9 FIELDS 1 a; EXEC").contains("needs feature level 7"));
-    assert_eq!(stored(&bench), []);
+    assert_eq!(stored_data(&bench), []);
     let script = r#"EVAL "redis.call('hset', 'h', 'a', 1) return redis.call('hexpire', 'h', 9, 'fields', 1, 'a')" 0"#;
     assert!(bench.run(script).contains("needs feature level 7"));
     assert_eq!(bench.run("HTTL h FIELDS 1 a"), "*1 :-1");

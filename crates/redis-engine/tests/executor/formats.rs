@@ -78,8 +78,14 @@ fn lists() {
 
 #[test]
 fn receipts() {
+    check_receipts(Bench::connect, "0000000000000001 0000000000000001");
+    check_receipts(Bench::connect_without_session, "");
+}
+
+/// The keys end with the worker's `session`: its gateway, and its number there.
+fn check_receipts(connect: fn(&mut Bench) -> redis_engine::ClientId, session: &str) {
     let mut bench = Bench::default();
-    let worker = bench.connect();
+    let worker = connect(&mut bench);
     bench.send_unread(
         worker,
         "SELECT 1; RPUSH l a b c; BLPOP l 0; PEXPIREAT l 2199023255553; BLMPOP 0 1 l RIGHT COUNT 2",
@@ -87,8 +93,8 @@ fn receipts() {
     check(
         &bench,
         &[
-            "47 0000000000000001 = 00 00000001 6c 00000001 61",
-            "47 0000000000000002 = 81 0000020000000001 00000001 6c 00000001 63 00000001 62",
+            &format!("47 0000000000000001 {session} = 00 00000001 6c 00000001 61"),
+            &format!("47 0000000000000002 {session} = 81 0000020000000001 00000001 6c 00000001 63 00000001 62"),
         ],
     );
 }

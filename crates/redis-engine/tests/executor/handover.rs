@@ -8,10 +8,10 @@ use crate::support::{Talk, closures};
 
 const GRACE: Duration = Duration::from_millis(200);
 
-/// A worker that has just received the job `a`, and one that waits for the next.
+/// A worker that has just received the job `a` and has no session to take it along, and one that waits for the next.
 fn workers() -> (Bench, [ClientId; 2]) {
     let mut bench = Bench::default();
-    let [busy, waiting] = [bench.connect(), bench.connect()];
+    let [busy, waiting] = [bench.connect_without_session(), bench.connect()];
     assert_eq!(bench.ask(busy, "RPUSH jobs a; BLPOP jobs 0"), ":1 *2 jobs a");
     assert_eq!(bench.ask(waiting, "BLPOP jobs 0"), "");
     (bench, [busy, waiting])

@@ -5,7 +5,7 @@ use std::time::Duration;
 use redis_engine::Bench;
 
 use crate::commits::Node;
-use crate::support::{Talk, stored};
+use crate::support::{Talk, stored_data};
 
 /// Changes a key, wakes a waiter and publishes a message.
 const EFFECTS: &str = "redis.call('incr', 'n') redis.call('rpush', 'jobs', 'a') redis.call('publish', 'news', 'b')";
@@ -37,7 +37,7 @@ fn an_exhausted_budget_undoes_writes_wakeups_and_messages() {
         let mut bench = Bench::default();
         let (reply, seen) = observe(&mut bench, ending);
         assert!(reply.starts_with(error), "{reply}");
-        assert_eq!((seen, stored(&bench)), (["*0", "", ""].map(String::from), vec![]));
+        assert_eq!((seen, stored_data(&bench)), (["*0", "", ""].map(String::from), vec![]));
         assert_eq!(bench.run("EVAL \"return redis.call('incr', 'n')\" 0"), ":1");
     }
 }
@@ -54,21 +54,21 @@ fn an_endless_script_loses_its_writes_and_its_neighbours_keep_theirs() {
 }
 
 #[test]
-fn a_loaded_script_outlasts_a_failover_until_it_is_flushed() {
+fn a_script_outlasts_a_failover_until_it_is_flushed() {
     let mut bench = Bench::default();
     let loaded = bench.run("SCRIPT LOAD 'return 1'");
     let evaluated = bench.run("EVAL \"return redis.sha1hex('return 2')\" 0");
     let run_both = format!("EVALSHA {loaded} 0; SCRIPT EXISTS {evaluated}");
     assert_eq!(bench.run(&format!("EVAL 'return 2' 0; FLUSHALL; {run_both}")), ":2 +OK :1 *1 :1");
     bench.fail_over();
-    assert_eq!(bench.run(&run_both), ":1 *1 :0");
+    assert_eq!(bench.run(&run_both), ":1 *1 :1");
     bench.run("SCRIPT FLUSH");
     bench.fail_over();
     assert!(bench.run(&run_both).starts_with("-NOSCRIPT"));
 }
 
 #[test]
-fn scripts_beyond_32_mib_are_only_cached() {
+fn scripts_beyond_32_mib_are_kept_only_among_the_latest() {
     let mut bench = Bench::default();
     let mut digests = Vec::new();
     for number in 0..34 {
@@ -81,7 +81,15 @@ fn scripts_beyond_32_mib_are_only_cached() {
         digests.push(String::from_utf8(bench.send(id, &request)[5..45].to_vec()).unwrap());
     }
     let exists = format!("SCRIPT EXISTS {} {}", digests[32], digests[33]);
+    bench.fail_over();
     assert_eq!(bench.run(&exists), "*2 :1 :1");
+
+    let id = bench.connect();
+    for number in 0..4 {
+        let mut request = Vec::new();
+        redis_resp::encode_request(&["EVAL", &format!("return -{number}{}", " ".repeat(1_000_000)), "0"], &mut request);
+        bench.send(id, &request);
+    }
     bench.fail_over();
     assert_eq!(bench.run(&exists), "*2 :1 :0");
 }
@@ -91,5 +99,5 @@ fn the_calls_of_a_script_count_towards_its_memory() {
     let mut bench = crate::support::bench_with(|settings| settings.buffer_bytes = 1 << 20);
     let reply = bench.run("EVAL \"for i = 1, 3e5 do redis.call('mset', 'a', 1, 'b', 1) end\" 0");
     assert!(reply.starts_with("-ERR the request needs more than 64 MiB of memory"), "{reply}");
-    assert_eq!(stored(&bench), []);
+    assert_eq!(stored_data(&bench), []);
 }

@@ -106,7 +106,7 @@ impl Rig {
         let connection = &mut self.connections[index];
         match connection.session.detach(connection.settled) {
             Ok(()) => self.attach(index),
-            Err(reason) => self.closed.push(reason.label),
+            Err(reason) => self.closed.push(reason.cause.label()),
         }
     }
 
@@ -166,7 +166,7 @@ impl Rig {
     fn work(&mut self) -> bool {
         let work = self.executor.work();
         let has_work = !work.requests.is_empty() || !work.dispatches.is_empty();
-        self.closed.extend(self.executor.take_closures().keys().map(|reason| reason.label));
+        self.closed.extend(self.executor.take_closures().keys().map(|reason| reason.cause.label()));
 
         for Dispatch { delivery, notice } in work.dispatches {
             if let Some(to) = self.connections.iter_mut().find(|to| to.id == delivery.client && !to.is_deaf) {

@@ -359,3 +359,18 @@ fn notes_and_tickets_are_frozen() {
     let expected = [b"\0\x01\x09\x01\x48\x48", profile, b"\x01", blocked, b"\0\x53\0\0\0"].concat();
     assert_eq!(postcard::to_allocvec(&ticket).unwrap(), expected);
 }
+
+/// The comparison with Redis and the fuzzer rely on this.
+#[test]
+fn the_connections_of_the_bench_have_sessions() {
+    use crate::support::Talk;
+
+    let mut bench = redis_engine::Bench::default();
+    let [client, old] = [bench.connect(), bench.connect_without_session()];
+    assert_eq!(bench.ask(client, "SELECT 3; SET a 1; MULTI; INCR a"), "+OK +OK +OK +QUEUED");
+
+    bench.replace_leader();
+
+    assert_eq!(bench.ask(client, "EXEC"), "*1 :2");
+    assert_eq!(bench.closed, [old].into());
+}

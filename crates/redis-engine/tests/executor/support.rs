@@ -43,7 +43,7 @@ impl Talk for Bench {
     }
 
     fn send_unread(&mut self, id: ClientId, requests: &str) {
-        self.executor.handle_input(id, lines(requests).as_slice().into());
+        self.give(id, &lines(requests));
         self.settle();
     }
 }
@@ -67,6 +67,12 @@ pub(crate) fn strings(reply: &Reply) -> Vec<String> {
 pub(crate) fn stored(bench: &Bench) -> Vec<(Vec<u8>, Vec<u8>)> {
     let tree = bench.state().tree();
     tree.pairs(0..tree.len()).map(|(key, value)| (key.to_vec(), value.to_vec())).collect()
+}
+
+/// The same without the scripts, which are stored even if they fail.
+pub(crate) fn stored_data(bench: &Bench) -> Vec<(Vec<u8>, Vec<u8>)> {
+    const SCRIPTS: u8 = 1;
+    stored(bench).into_iter().filter(|(key, _)| key[0] != SCRIPTS).collect()
 }
 
 pub(crate) const MIB: usize = 1 << 20;
@@ -96,5 +102,10 @@ pub(crate) fn client_bytes(bench: &mut Bench) -> usize {
 
 /// How many connections the server has ended since the last call, by reason.
 pub(crate) fn closures(bench: &mut Bench) -> Vec<(&'static str, u64)> {
-    bench.executor.take_closures().into_iter().map(|(reason, closures)| (reason.label, closures.count)).collect()
+    bench
+        .executor
+        .take_closures()
+        .into_iter()
+        .map(|(reason, closures)| (reason.cause.label(), closures.count))
+        .collect()
 }
