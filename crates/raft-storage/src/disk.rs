@@ -171,3 +171,12 @@ pub struct FileStamp {
     pub(crate) size_bytes: u64,
     pub(crate) modified: SystemTime,
 }
+
+impl FileStamp {
+    /// Creates the stamp of a simulated file.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn new(inode: u64, size_bytes: u64, modified: SystemTime) -> Self {
+        Self { inode, size_bytes, modified }
+    }
+}

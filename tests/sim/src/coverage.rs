@@ -5,6 +5,8 @@
 
 use std::fmt;
 
+use raft_node::testing::guards::Guard;
+
 macro_rules! counts {
     ($($name:ident => $text:literal,)*) => {
         /// Something that is counted.
@@ -62,6 +64,8 @@ counts! {
     SpaceRegained => "servers that had space again, without a restart",
     StartFull => "starts on a full disk",
     NoSpace => "writes rejected for a lack of space",
+    ClientLeft => "clients that closed a connection with a request pending",
+    StopAll => "graceful restarts of all servers, in any order",
     Overloaded => "writes rejected because too many were pending",
     RecoveredUnderLoad => "recoveries while clients write at a fixed rate",
     TroubleReported => "reports of a server whose writes all fail",
@@ -252,11 +256,15 @@ const OPTIONAL: &[Count] = &[Count::ProtocolViolated, Count::TooHard, Count::Siz
 
 /// Counts of one run, or of many.
 #[derive(Clone, Debug)]
-pub(crate) struct Coverage([u64; ALL.len()]);
+pub(crate) struct Coverage {
+    counts: [u64; ALL.len()],
+    /// By guard. One that stays 0 may have lost its cause, and must then lose its excuse too.
+    known_alarms: [u64; Guard::ALL.len()],
+}
 
 impl Default for Coverage {
     fn default() -> Self {
-        Self([0; ALL.len()])
+        Self { counts: [0; ALL.len()], known_alarms: [0; Guard::ALL.len()] }
     }
 }
 
@@ -266,28 +274,47 @@ impl Coverage {
     }
 
     pub(crate) fn add(&mut self, what: Count, times: u64) {
-        if let Some(count) = self.0.get_mut(what as usize) {
+        if let Some(count) = self.counts.get_mut(what as usize) {
             *count += times;
         }
     }
 
+    pub(crate) fn count_known_alarm(&mut self, guard: Guard) {
+        if let Some(count) = self.known_alarms.get_mut(guard as usize) {
+            *count += 1;
+        }
+    }
+
     pub(crate) fn merge(&mut self, other: &Self) {
-        for (count, more) in self.0.iter_mut().zip(other.0) {
+        let counts = self.counts.iter_mut().zip(other.counts);
+        let known_alarms = self.known_alarms.iter_mut().zip(other.known_alarms);
+
+        for (count, more) in counts.chain(known_alarms) {
             *count += more;
         }
     }
 
     /// What is required and never happened.
     pub(crate) fn missing(&self) -> Vec<&'static str> {
-        let never = ALL.iter().zip(self.0).filter(|((what, _), count)| *count == 0 && !OPTIONAL.contains(what));
-        never.map(|((_, text), _)| *text).collect()
+        let required = ALL.iter().zip(self.counts).filter(|((what, _), _)| !OPTIONAL.contains(what));
+        let required = required.map(|((_, text), count)| (*text, count)).chain(self.known_causes());
+
+        required.filter(|(_, count)| *count == 0).map(|(text, _)| text).collect()
+    }
+
+    fn known_causes(&self) -> impl Iterator<Item = (&'static str, u64)> {
+        let all = Guard::ALL.iter().zip(self.known_alarms);
+        all.filter_map(|(guard, count)| Some((guard.known_alarm()?.cause, count)))
     }
 }
 
 impl fmt::Display for Coverage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for ((_, text), count) in ALL.iter().zip(self.0) {
+        for ((_, text), count) in ALL.iter().zip(self.counts) {
             writeln!(f, "{count:>12}  {text}")?;
+        }
+        for (cause, count) in self.known_causes() {
+            writeln!(f, "{count:>12}  known false alarms: {cause}")?;
         }
         Ok(())
     }

@@ -3,9 +3,10 @@
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, SystemTime};
 
 use raft_storage::mem_disk::MemFile;
-use raft_storage::{Disk, DiskFile, MemDisk};
+use raft_storage::{Disk, DiskFile, FileStamp, MemDisk};
 
 /// Sectors are read whole.
 const SECTOR_BYTES: u64 = 512;
@@ -15,6 +16,21 @@ const SECTOR_BYTES: u64 = 512;
 pub(crate) struct SimDisk {
     inner: MemDisk,
     misdirected: Misdirected,
+    times: FileTimes,
+}
+
+/// The modification time of all files of a disk, in seconds. A server's own writes leave it alone, as it looks only at complete files.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct FileTimes(Arc<AtomicU64>);
+
+impl FileTimes {
+    pub(crate) fn touch(&self) {
+        self.0.fetch_add(1, Ordering::Relaxed);
+    }
+
+    fn modified(&self) -> SystemTime {
+        SystemTime::UNIX_EPOCH + Duration::from_secs(self.0.load(Ordering::Relaxed))
+    }
 }
 
 /// Counts down to the misdirected read; 0: there is none.
@@ -45,8 +61,12 @@ impl Misdirected {
 }
 
 impl SimDisk {
-    pub(crate) const fn new(inner: MemDisk, misdirected: Misdirected) -> Self {
-        Self { inner, misdirected }
+    pub(crate) fn new(inner: MemDisk, misdirected: Misdirected) -> Self {
+        Self { inner, misdirected, times: FileTimes::default() }
+    }
+
+    pub(crate) fn with_times(self, times: FileTimes) -> Self {
+        Self { times, ..self }
     }
 }
 
@@ -84,6 +104,15 @@ impl Disk for SimDisk {
 
     fn describe(&self, name: &str) -> String {
         self.inner.describe(name)
+    }
+
+    fn stamp(&self, name: &str) -> Option<FileStamp> {
+        let file = self.inner.clone().open(name).ok()??;
+        // Reserved space has no length here, so the ballast would look empty.
+        let size_bytes = file.len().ok()?.max(1);
+
+        // Inode 0 stands for a file system that does not number its files.
+        Some(FileStamp::new(0, size_bytes, self.times.modified()))
     }
 }
 

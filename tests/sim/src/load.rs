@@ -2,9 +2,12 @@
 //! the beginning to the end.
 
 use std::num::NonZeroU64;
+use std::time::Duration;
 
 use bytes::Bytes;
+use kv_client::ClientConfig;
 use kv_store::{Command, LeaseId};
+use raft_node::testing::guards::Circumstance;
 
 use crate::checkers::serving::{self, Purpose};
 use crate::coverage::Count;
@@ -26,6 +29,10 @@ const RECOVERY_TIME: Time = 5 * SECONDS;
 /// So long it takes to tell overload from a burst, and to end the writes that have waited until then.
 const ONSET_TIME: Time = 12 * SECONDS;
 
+/// Longer than an impatient client waits, and well within the usual timeout.
+const PAUSE: Time = 2_200 * MILLIS;
+const IMPATIENT_TIMEOUT: Duration = Duration::from_millis(1_500);
+
 struct Load<'a> {
     world: &'a mut World,
     plan: LoadPlan,
@@ -41,13 +48,17 @@ pub(crate) fn play(world: &mut World, plan: LoadPlan) {
     let Some(leader) = world.leader() else { return };
 
     let only = plan.gateway.map(|offset| (leader + offset) % world.scenario.nodes);
-    let habits = Habits { only, is_one_shot: plan.is_one_shot, is_of_earlier_release: plan.is_of_earlier_release };
+    let LoadPlan { is_one_shot, is_of_earlier_release, .. } = plan;
+    let habits = Habits { only, is_one_shot, is_of_earlier_release, timeout: ClientConfig::default().timeout };
     let writer = world.start_program(habits);
     let bystander = world.start_program(habits);
+    let impatient = world.start_program(Habits { timeout: IMPATIENT_TIMEOUT, ..habits });
     let mut load = Load { world, plan, writer, bystander };
 
     load.set_capacity(1);
     load.burst();
+    load.pause(leader, None);
+    load.pause(leader, Some(impatient));
     load.slow_down(5, 5 * SECONDS);
     load.overload();
 
@@ -78,7 +89,25 @@ impl Load<'_> {
         self.world.require_property("A burst is not overload", served);
     }
 
+    /// The followers' disks stall, so that nothing commits for a while. That is no overload: the writes that have waited
+    /// drain in time. An `impatient` program's do not, and it must be the only one to be refused.
+    fn pause(&mut self, leader: usize, impatient: Option<usize>) {
+        let until = self.world.now + PAUSE;
+        for node in (0..self.world.scenario.nodes).filter(|node| *node != leader) {
+            self.world.node_mut(node).stalled_until = until;
+        }
+
+        while self.world.now < until && self.world.violation.is_none() {
+            self.offer(CAPACITY / 2, SECONDS / 5);
+            if let Some(impatient) = impatient {
+                self.world.offer(impatient, Purpose::Load, large_write());
+            }
+        }
+        self.offer(CAPACITY / 10, RECOVERY_TIME + 3 * SECONDS);
+    }
+
     fn slow_down(&mut self, factor: u64, lasts: Time) {
+        self.world.checkers.alarms.note_everywhere(Circumstance::Overload);
         self.set_capacity(factor);
         self.offer(CAPACITY / 2, lasts);
 
@@ -87,6 +116,7 @@ impl Load<'_> {
     }
 
     fn overload(&mut self) {
+        self.world.checkers.alarms.note_everywhere(Circumstance::Overload);
         let rate = CAPACITY * self.plan.overload_factor;
         self.offer(rate, ONSET_TIME);
 
@@ -107,6 +137,7 @@ impl Load<'_> {
         let served = serving::check_served(&self.world.crowd.ended, &(due..self.world.now));
         self.world.require_property("Recovery", served);
         self.world.coverage.count(Count::RecoveredUnderLoad);
+        self.world.checkers.alarms.end_everywhere(Circumstance::Overload);
     }
 
     /// Offers `rate` writes a second.
@@ -126,8 +157,7 @@ impl Load<'_> {
     }
 
     fn write(&mut self) {
-        let set = Command::Set { key: "load".into(), value: Bytes::from_static(VALUE), if_absent: false };
-        self.world.offer(self.writer, Purpose::Load, set);
+        self.world.offer(self.writer, Purpose::Load, large_write());
     }
 
     fn write_beside(&mut self) {
@@ -168,4 +198,8 @@ impl Load<'_> {
             }
         }
     }
+}
+
+fn large_write() -> Command {
+    Command::Set { key: "load".into(), value: Bytes::from_static(VALUE), if_absent: false }
 }

@@ -10,7 +10,8 @@
 //! | `world` | the queue of events |
 //! | `world/server`, `world/disk_work` | an iteration of a server, and the work of its disk |
 //! | `world/links`, `world/inquiries`, `world/messages`, `world/paths` | what lies between the servers |
-//! | `world/power`, `world/rot`, `world/twins`, `world/addresses`, `world/faults`, `world/interruptions` | all that can go wrong |
+//! | `world/power`, `world/rot`, `world/twins`, `world/addresses`, `world/faults`, `world/interruptions`, `world/files`, `world/copies` | all that can go wrong |
+//! | `world/alarms` | where the servers' guards show |
 //! | `world/client`, `world/watcher`, `world/operator`, `workload`, `operations`, `table`, `table_requests` | programs that use the cluster |
 //! | `world/redis` | Redis clients, and the executors that serve them |
 //! | `world/recording` | a run for the live view |
@@ -38,15 +39,18 @@ mod node;
 mod operations;
 mod progress;
 mod random;
-#[cfg(test)]
+#[cfg(all(test, feature = "whole-runs"))]
 mod recording_tests;
 mod run;
 mod runner;
 mod scenario;
+#[cfg(test)]
+#[path = "../../harness/share.rs"]
+mod share;
 mod shrink;
 mod table;
 mod table_requests;
-#[cfg(test)]
+#[cfg(all(test, feature = "whole-runs"))]
 mod tests;
 mod time;
 mod trace;

@@ -17,7 +17,7 @@ use raft_node::{
 use raft_storage::{LogReader, MemDisk, Storage};
 use tokio::sync::oneshot;
 
-use crate::disk::{SimDisk, empty_disk};
+use crate::disk::{FileTimes, SimDisk, empty_disk};
 use crate::scenario::{Bottleneck, LATEST_LEVEL, PlannedFault, Scenario};
 use crate::time::Time;
 
@@ -72,6 +72,9 @@ pub(crate) struct Node {
     /// The next start reads a wrong sector at its n-th read.
     pub(crate) misdirect: u64,
     pub(crate) disk_state: DiskState,
+    /// Whether its disk was replaced by an empty one, and no server has started on that.
+    pub(crate) is_emptied: bool,
+    pub(crate) file_times: FileTimes,
     /// Whether files were deleted, and neither written again nor missed by a start since.
     pub(crate) lacks_files: bool,
     /// A start from a corrupt disk failed half-way: it may have repaired what it found, so that the next one finds nothing.
@@ -247,6 +250,8 @@ impl Node {
             interruption: None,
             misdirect: 0,
             disk_state: DiskState::Sound,
+            is_emptied: false,
+            file_times: FileTimes::default(),
             lacks_files: false,
             may_be_mended: false,
             disk_id: None,

@@ -4,7 +4,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use kv_store::api::RequestErrorKind;
 
-use crate::checkers::{Verdict, Violation};
+use crate::checkers::{Verdict, Violation, answers};
 use crate::coverage::{Count, Coverage};
 use crate::healthy::{converge, members, patience, serve, voters};
 use crate::scenario::{LATEST_LEVEL, Scenario};
@@ -241,7 +241,7 @@ fn check_whole_run(world: &mut World) {
     let recomputed = check_hashes(world);
     world.require(once.map_err(as_property("Exactly once, and no acknowledged write is lost")));
     world.require(linearizable.map_err(as_property("Linearizability")));
-    world.require(answered.map_err(as_property("Every request gets one response")));
+    world.require(answered.map_err(as_property(answers::PROPERTY)));
     world.require(recomputed.map_err(as_property("Equal state at equal index")));
 }
 

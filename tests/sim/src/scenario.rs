@@ -3,6 +3,7 @@
 //!
 //! A scenario is a value, so that a failing one can be reduced and run again.
 
+mod calm;
 mod load;
 
 use kv_store::Policy;
@@ -214,6 +215,10 @@ pub(crate) enum FaultKind {
     Transfer,
     /// No fault: a server, mostly the leader, shuts down gracefully and starts again.
     Stop,
+    /// No fault: all servers shut down gracefully, and start again in any order.
+    StopAll,
+    /// No fault: a backup program changes the times of a server's files.
+    TouchFiles,
     /// No fault: the operator changes the members.
     ChangeMembers,
     /// A server returns at another address, or all do.
@@ -258,6 +263,9 @@ const KINDS: &[(FaultKind, u64)] = &[
     (FaultKind::Misdirect, 3),
     (FaultKind::Wipe, 2),
 ];
+
+/// A node's default for its uncommitted and its unsynced log.
+const USUAL_LIMIT_BYTES: usize = 128 << 20;
 
 /// When the faults end.
 const SAFETY_PHASE: Time = 48 * SECONDS;
@@ -328,7 +336,11 @@ impl Scenario {
             load: None,
         };
 
-        if seed % 25 == 24 { scenario.under_load() } else { scenario }
+        match seed % 25 {
+            24 => scenario.under_load(),
+            9 | 19 => scenario.calm(),
+            _ => scenario,
+        }
     }
 
     /// The same with another number of servers.
@@ -361,8 +373,8 @@ impl Settings {
             election_timeout_ms,
             heartbeat_ms,
             segment_bytes: random.pick(&[4 << 10, 4 << 10, 8 << 10, 16 << 10, 64 << 10]),
-            max_uncommitted_bytes: of_limits.pick(&[128 << 20, 4 << 10, 1 << 10, 400]),
-            max_unsynced_bytes: of_limits.pick(&[128 << 20, 4 << 10, 1 << 10, 400]),
+            max_uncommitted_bytes: of_limits.pick(&[USUAL_LIMIT_BYTES, 4 << 10, 1 << 10, 400]),
+            max_unsynced_bytes: of_limits.pick(&[USUAL_LIMIT_BYTES, 4 << 10, 1 << 10, 400]),
             policy: Policy {
                 history_bytes: of_snapshots.pick(&[1 << 28, 20_000, 5_000, 1_000, 0]),
                 quota_bytes: of_snapshots.pick(&[None, None, Some(1 << 30), Some(3_000), Some(1_500)]),
@@ -402,6 +414,11 @@ impl Settings {
             hurry_per_mille: random.pick(&[0, 100, 500]),
             keys: random.pick(&[1, 2, 4, 8, 16]),
         }
+    }
+
+    /// Whether a few clients are enough to overload a leader.
+    pub(crate) fn has_small_limits(&self) -> bool {
+        self.max_uncommitted_bytes.min(self.max_unsynced_bytes) < USUAL_LIMIT_BYTES
     }
 
     /// Shrinks the bounds on long commands and reads until a dozen keys exceed them. Servers slice differently, as their results must

@@ -1,4 +1,4 @@
-//! A few seeds within `cargo test-slow`, and determinism.
+//! A few seeds, and determinism.
 
 use crate::run::play;
 use crate::scenario::Scenario;

@@ -143,6 +143,10 @@ impl HandshakeView {
         self.witnessed.extend(replica.witness.disks());
     }
 
+    pub(crate) const fn disk(&self) -> DiskId {
+        self.disk
+    }
+
     /// Decides on an incoming connection. `is_connected` says whether a disk has an incoming link open.
     ///
     /// The driver reports `events` to the server even if the connection is rejected: a claim comes from another

@@ -7,7 +7,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use raft_core::NodeId;
 
-use super::cluster::Cluster;
+use super::cluster::{Cluster, TIMEOUT};
+use super::guards::Circumstance;
 use super::host::Host;
 use super::oracle::NewMachine;
 use super::rig::Step;
@@ -15,6 +16,7 @@ use super::violation::{Violation, ViolationKind};
 use crate::machine::StateMachine;
 use crate::machine::panics::caught;
 use crate::messages::answer::Failure;
+use crate::server::event::Event;
 
 /// A run has so many periods, each with its own faults.
 const PERIODS: usize = 12;
@@ -37,7 +39,8 @@ pub struct Coverage {
     pub snapshots_installed: u64,
 }
 
-/// Runs a machine on three or five nodes, once for each seed, under power failures, partitions, lost messages and stalled disks.
+/// Runs a machine on three or five nodes, once for each seed, under power failures, partitions, lost messages, stalled disks,
+/// pauses and restarts.
 ///
 /// `new_machine` is called at each start of a node. `new_command` makes a command from a random number. Let the commands meet
 /// each other: ten keys find more than a million.
@@ -88,6 +91,10 @@ impl<M: StateMachine> Cluster<M> {
             }
             self.heal();
             self.restart_all();
+
+            if self.draw().is_multiple_of(PERIODS as u64) {
+                self.restart_in_any_order(new_command);
+            }
         }
         self.converge()?;
 
@@ -119,7 +126,16 @@ impl<M: StateMachine> Cluster<M> {
             (0..4, _) => {
                 let node = self.any_node();
                 let random = self.draw();
-                self.submit(node, new_command(random));
+                let is_hurried = self.draw().is_multiple_of(8);
+                let timeout = if is_hurried { Duration::from_millis(1 + self.draw() % 200) } else { TIMEOUT };
+                self.submit_within(node, new_command(random), timeout);
+            }
+            (8, _) => {
+                let node = self.any_node();
+                self.rig.tend_disk(node);
+
+                let peer = self.any_node();
+                self.connect(node, peer);
             }
             (4, Some(Step::Deliver(link))) => self.rig.lose(link),
             (5..8, _) | (_, None) => {
@@ -133,7 +149,7 @@ impl<M: StateMachine> Cluster<M> {
     fn begin_fault(&mut self) {
         let node = self.any_node();
         let writes = self.draw() % MAX_WRITES_BEFORE_FAILURE;
-        match self.draw() % 10 {
+        match self.draw() % 11 {
             0..3 => self.crash(node),
             3 => {
                 self.nodes().into_iter().for_each(|node| self.crash(node));
@@ -144,13 +160,40 @@ impl<M: StateMachine> Cluster<M> {
             // These cut the power in the middle of a step.
             7 if self.rig.is_running(node) => self.rig.server(node).disk.fail_after(writes),
             8 if self.rig.is_running(node) => self.rig.server(node).host.disk.fail_after(writes),
+            9 => _ = self.rig.paused.insert(node),
             _ => self.empty_machine(node),
         }
     }
 
+    /// Shuts all nodes down gracefully, and starts them in another order, while clients go on.
+    fn restart_in_any_order(&mut self, new_command: &mut impl FnMut(u64) -> Bytes) {
+        for node in self.shuffled_nodes() {
+            if self.rig.is_running(node) {
+                self.rig.handle(node, Event::Stop);
+                self.rig.step_until(|rig| !rig.is_running(node) || rig.running(node).has_exited);
+                self.rig.crash_keeping(node, |versions| versions);
+            }
+        }
+
+        for node in self.shuffled_nodes() {
+            self.restart(node);
+
+            for _ in 0..self.draw() % PERIOD_STEPS.start {
+                self.take_random_step(new_command);
+            }
+        }
+    }
+
+    fn shuffled_nodes(&mut self) -> Vec<NodeId> {
+        let mut nodes = self.nodes();
+        nodes.sort_by_cached_key(|_| self.draw());
+        nodes
+    }
+
     /// Restarts a node without the files of its machine. That is always the same node, since one must keep the state.
     fn empty_machine(&mut self, any: NodeId) {
-        let node = *self.rig.program.emptied.get_or_insert(any);
+        let node = *self.emptied.get_or_insert(any);
+        self.rig.program.alarms.note(node, Circumstance::LostMachine);
         self.crash(node);
         self.rig.server(node).host = self.rig.new_host(node);
         self.restart(node);

@@ -9,8 +9,9 @@ use raft_view::Fault;
 use rand_core::{Rng, SeedableRng};
 use rand_pcg::Pcg64Mcg;
 
+use super::guards::Guard;
 use super::host::Host;
-use super::observer::{Observer, departure};
+use super::observer::{Observer, Proposal, departure};
 use super::oracle::NewMachine;
 use super::rig::Rig;
 use super::violation::{Finding, Violation, ViolationKind};
@@ -19,7 +20,7 @@ use crate::messages::answer::{Answer, Failure};
 use crate::replica::Request;
 
 /// The timeout of a proposal.
-const TIMEOUT: Duration = Duration::from_secs(5);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(5);
 /// The seed chooses one of these each. They are small, so that a few commands lead to snapshots, and a node that was away needs one.
 const SNAPSHOT_THRESHOLDS: [u64; 3] = [1_500, 4_000, 12_000];
 const LOG_TAILS: [usize; 3] = [0, 100, 1_000];
@@ -52,6 +53,8 @@ const STATE_CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// ```
 pub struct Cluster<M: StateMachine> {
     pub(super) rig: Rig<Observer<M>>,
+    /// The node whose machine was emptied, if any.
+    pub(super) emptied: Option<NodeId>,
     random: Pcg64Mcg,
     seed: u64,
 }
@@ -76,7 +79,7 @@ impl<M: StateMachine> Cluster<M> {
             raft_core::MAX_VOTERS
         );
         let rig = Rig::of(Observer::new(new_machine, seed), nodes, seed);
-        let mut cluster = Self { rig, random: Pcg64Mcg::seed_from_u64(seed), seed };
+        let mut cluster = Self { rig, emptied: None, random: Pcg64Mcg::seed_from_u64(seed), seed };
         cluster.rig.config.snapshot_threshold_bytes = cluster.choose(&SNAPSHOT_THRESHOLDS).unwrap_or_default();
         cluster.rig.config.log_tail_bytes = cluster.choose(&LOG_TAILS).unwrap_or_default();
         cluster.rig.config.snapshot_chunk_bytes = SNAPSHOT_CHUNK_BYTES;
@@ -112,7 +115,7 @@ impl<M: StateMachine> Cluster<M> {
             return Err(Failure::Stopping);
         }
         let number = self.rig.program.proposals.len();
-        let answer = |rig: &Rig<Observer<M>>| rig.program.proposals.get(number).and_then(|(_, answer)| answer.clone());
+        let answer = |rig: &Rig<Observer<M>>| rig.program.proposals.get(number).and_then(|it| it.answer.clone());
         self.submit(node, command);
         self.rig.run_until(|rig| answer(rig).is_some() || !rig.is_running(node));
         match answer(&self.rig) {
@@ -124,11 +127,21 @@ impl<M: StateMachine> Cluster<M> {
 
     /// Proposes a command at a node without waiting, so that a fault can meet it. Does nothing at a node that has crashed.
     pub fn submit(&mut self, node: NodeId, command: Bytes) {
-        if self.rig.is_running(node) {
-            let number = self.rig.program.proposals.len() as u64;
-            self.rig.program.proposals.push((command.clone(), None));
-            self.rig.request(node, number, Request::Propose(command), self.rig.now.after(TIMEOUT));
+        self.submit_within(node, command, TIMEOUT);
+    }
+
+    pub(super) fn submit_within(&mut self, node: NodeId, command: Bytes, timeout: Duration) {
+        if !self.rig.awake().any(|awake| awake == node) {
+            return;
         }
+
+        let began = self.rig.now;
+        let observer = &mut self.rig.program;
+        let number = observer.proposals.len() as u64;
+        observer.alarms.note_submitted(&command);
+        observer.proposals.push(Proposal { command: command.clone(), began, timeout, answer: None });
+
+        self.rig.request(node, number, Request::Propose(command), began.after(timeout));
     }
 
     /// Cuts the power of a node. The seed decides which of its unsynced writes survive.
@@ -145,10 +158,23 @@ impl<M: StateMachine> Cluster<M> {
 
     /// Starts a node that has crashed.
     pub fn restart(&mut self, node: NodeId) {
-        if !self.rig.is_running(node)
-            && let Err(error) = self.rig.try_start(node)
-        {
+        if self.rig.is_running(node) {
+            return;
+        }
+
+        if let Err(error) = self.rig.try_start(node) {
             self.report(ViolationKind::Failure.finding(format!("{node} does not start: {error}")));
+        }
+        for other in self.nodes() {
+            self.connect(node, other);
+            self.connect(other, node);
+        }
+    }
+
+    /// Lets one node dial another, which must accept it.
+    pub(super) fn connect(&mut self, from: NodeId, to: NodeId) {
+        if let Err(refusal) = self.rig.shake_hands(from, to) {
+            self.rig.program.verify(|observer| observer.alarms.judge(from, Guard::of_rejection(&refusal), &refusal));
         }
     }
 

@@ -29,6 +29,7 @@
 //! - So does a machine that is restored from a snapshot, also if commands were applied while that was written.
 //! - After a power failure, a [`DurableMachine`](crate::DurableMachine) has the state that its mark names, and all that it has synced.
 //! - No node fails or panics, no acknowledged command is lost, and all nodes end with the same state.
+//! - No node raises a false alarm: it refuses, repairs or rejects only in a run that has the fault for it.
 //! - After the faults, every node reports that it is healthy, and serves commands.
 //!
 //! States are compared by their `state_hash`. Without one, their snapshots or exports must be equal byte for byte. The states
@@ -36,8 +37,11 @@
 //!
 //! [`check_upgrade`] compares two versions of an app.
 
+mod alarms;
 mod chaos;
 mod cluster;
+#[doc(hidden)]
+pub mod guards;
 mod host;
 mod observer;
 mod oracle;

@@ -1,10 +1,13 @@
 //! Watches the nodes of a test cluster: passes what they commit to the oracle, and checks what they do against it.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::{Effect, Entry, Instant, LogIndex, LogPosition, NodeId};
 
+use super::alarms::Alarms;
+use super::guards::Guard;
 use super::host::Host;
 use super::oracle::{NewMachine, Oracle, shown};
 use super::recording::Recording;
@@ -25,15 +28,21 @@ pub(super) struct Observer<M> {
     /// The entries that may be committed next. A restarted leader may commit some that it has only on disk.
     uncommitted: BTreeMap<LogPosition, Entry>,
     /// The proposals by number, each with its answer.
-    pub(super) proposals: Vec<(Bytes, Option<Answer>)>,
-    /// The node whose machine the test has emptied, if any.
-    pub(super) emptied: Option<NodeId>,
+    pub(super) proposals: Vec<Proposal>,
+    pub(super) alarms: Alarms,
     /// Only if the test does not look at a machine between two steps.
     pub(super) lends_apps: bool,
     pub(super) snapshots_installed: u64,
     pub(super) crashes: u64,
     /// The first violation. Nothing is checked after it.
     pub(super) finding: Option<Finding>,
+}
+
+pub(super) struct Proposal {
+    pub(super) command: Bytes,
+    pub(super) began: Instant,
+    pub(super) timeout: Duration,
+    pub(super) answer: Option<Answer>,
 }
 
 impl<M: StateMachine> Observer<M> {
@@ -44,7 +53,7 @@ impl<M: StateMachine> Observer<M> {
             recording: Recording::default(),
             uncommitted: BTreeMap::new(),
             proposals: Vec::new(),
-            emptied: None,
+            alarms: Alarms::default(),
             lends_apps: false,
             snapshots_installed: 0,
             crashes: 0,
@@ -72,7 +81,7 @@ impl<M: StateMachine> Observer<M> {
             *unclaimed.entry((command, meaning(reply))).or_default() += 1;
         }
 
-        let wrong = self.proposals.iter().find_map(|(command, answer)| {
+        let wrong = self.proposals.iter().find_map(|Proposal { command, answer, .. }| {
             let Some(Answer::Applied(reply)) = answer else { return None };
             let count = unclaimed.get_mut(&(command, meaning(reply))).filter(|count| **count > 0);
             let is_in_log = count.map(|count| *count -= 1).is_some();
@@ -105,18 +114,39 @@ impl<M: StateMachine> Observer<M> {
         if let NodeEvent::Protocol { effect: Effect::SnapshotInstalled { .. }, .. } = event {
             self.snapshots_installed += 1;
         }
-        if let NodeEvent::Quarantined { index } | NodeEvent::StatesDiffer { index, .. } = event {
-            return Err(self.depart(format!("{id} finds that the nodes have different states at index {index}")));
-        }
-        if let NodeEvent::StateLost { found } = event
-            && self.emptied != Some(id)
-        {
+
+        let Some(guard) = Guard::of_event(event) else { return Ok(()) };
+        let Err(false_alarm) = self.alarms.judge(id, guard, event) else { return Ok(()) };
+
+        // A test brings no faulty machine on purpose, so these two have found a fault of the user's.
+        if let NodeEvent::StateLost { found } = event {
             return Err(ViolationKind::Durability.finding(format!(
                 "after a crash, the machine of {id} has the entries up to index {found}, where its log does not continue; it must \
                  keep its files on its host, and `sync` must make them survive"
             )));
         }
-        Ok(())
+        if let NodeEvent::Quarantined { index }
+        | NodeEvent::Diverged { index, .. }
+        | NodeEvent::StatesDiffer { index, .. }
+        | NodeEvent::Unsound { last: LogPosition { index, .. }, .. } = event
+        {
+            return Err(self.depart(format!("{id} finds that the nodes have different states at index {index}")));
+        }
+        Err(false_alarm)
+    }
+
+    fn note_answer(&mut self, now: Instant, id: NodeId, number: u64, answer: Answer) {
+        let proposal = usize::try_from(number).ok().and_then(|number| self.proposals.get_mut(number));
+        let proposal = proposal.expect("each request is a proposal");
+
+        let mut verdict = Ok(());
+        if let Answer::Failed(failure) = answer {
+            verdict = self.alarms.judge_failure(id, failure, now.since(proposal.began), proposal.timeout);
+        }
+        self.alarms.note_answered(&proposal.command);
+        proposal.answer = Some(answer);
+
+        self.verify(|_| verdict);
     }
 
     /// Checks that a durable machine has the state that its mark names.
@@ -156,6 +186,9 @@ impl<M: StateMachine> Program for Observer<M> {
     fn handle_start(&mut self, now: Instant, server: &mut ServerOf<Self>) {
         self.recording.follow(now, server);
         self.verify(|observer| observer.check_resumed(server));
+
+        let disk = server.handshakes().lock().disk();
+        self.verify(|observer| observer.alarms.judge_start(server.replica().id(), disk));
     }
 
     fn handle_work(&mut self, now: Instant, server: &mut ServerOf<Self>, work: &Work<M>) {
@@ -167,8 +200,7 @@ impl<M: StateMachine> Program for Observer<M> {
             self.verify(|observer| observer.check_event(server.replica().id(), event));
         }
         for (number, answer) in server.with_service(|probe, _| std::mem::take(&mut probe.answers)) {
-            let proposal = usize::try_from(number).ok().and_then(|number| self.proposals.get_mut(number));
-            proposal.expect("each request is a proposal").1 = Some(answer);
+            self.note_answer(now, server.replica().id(), number, answer);
         }
     }
 

@@ -1,27 +1,51 @@
 //! Every request gets exactly one response, unless its server's process ends.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use kv_store::api::{Request, RequestBody, Response};
-use raft_net::{Frame, FrameKind};
+use raft_core::Instant;
+use raft_net::Frame;
 use raft_node::ConnectionId;
 
-use super::{Step, Verdict};
+use super::Verdict;
 
-/// Pending requests: how many copies of each have no response yet.
+pub(crate) const PROPERTY: &str = "Every request gets one response";
+
+/// A server, one of its connections, and the ID of a request.
+type RequestKey = (usize, ConnectionId, u64);
+
 #[derive(Debug, Default)]
 pub(crate) struct Answers {
-    open: BTreeMap<(usize, ConnectionId, u64), u64>,
+    open: BTreeMap<RequestKey, Open>,
     /// Watches, which may be pending at the end.
-    watches: BTreeSet<(usize, ConnectionId, u64)>,
+    watches: BTreeSet<RequestKey>,
+}
+
+/// A pending request.
+#[derive(Debug)]
+struct Open {
+    /// How many copies of it have no response yet.
+    copies: u64,
+    /// When the first one arrived, by its server's clock.
+    arrived: Instant,
+    timeout: Duration,
+}
+
+/// A response, and how long its request has waited at the server.
+pub(crate) struct Answered {
+    pub(crate) response: Response,
+    pub(crate) waited: Duration,
+    pub(crate) timeout: Duration,
 }
 
 impl Answers {
     /// A request arrives at a server.
-    pub(crate) fn asked(&mut self, node: usize, _: u64, connection: ConnectionId, frame: &Frame) {
+    pub(crate) fn asked(&mut self, node: usize, arrived: Instant, connection: ConnectionId, frame: &Frame) {
         if let Ok(request) = postcard::from_bytes::<Request>(&frame.header) {
             let index = (node, connection, request.id);
-            *self.open.entry(index).or_default() += 1;
+            let timeout = Duration::from_millis(request.timeout_ms.into());
+            self.open.entry(index).or_insert(Open { copies: 0, arrived, timeout }).copies += 1;
             if matches!(request.body, RequestBody::Watch { .. }) {
                 self.watches.insert(index);
             }
@@ -33,19 +57,28 @@ impl Answers {
         self.open.retain(|(at, ..), _| *at != node);
     }
 
-    pub(crate) fn observe(&mut self, step: &Step<'_>) -> Verdict {
-        let replies = step.work.replies.frames.iter().filter(|(_, frame)| frame.kind == FrameKind::Response);
-        for (connection, frame) in replies {
-            let response: Response = postcard::from_bytes(&frame.header)
-                .map_err(|error| format!("n{} answers with what is no response: {error}", step.node + 1))?;
-            let index = (step.node, *connection, response.id);
-            match self.open.get_mut(&index) {
-                Some(1) => drop(self.open.remove(&index)),
-                Some(copies) => *copies -= 1,
-                None => return Err(format!("n{} answers request {} again", step.node + 1, response.id)),
-            }
+    /// A server sends a response, at `now` by its clock.
+    pub(crate) fn answered(
+        &mut self,
+        node: usize,
+        now: Instant,
+        connection: ConnectionId,
+        frame: &Frame,
+    ) -> Result<Answered, String> {
+        let response: Response = postcard::from_bytes(&frame.header)
+            .map_err(|error| format!("n{} answers with what is no response: {error}", node + 1))?;
+
+        let index = (node, connection, response.id);
+        let Some(open) = self.open.get_mut(&index) else {
+            return Err(format!("n{} answers request {} again", node + 1, response.id));
+        };
+        let answered = Answered { response, waited: now.since(open.arrived), timeout: open.timeout };
+
+        open.copies -= 1;
+        if open.copies == 0 {
+            self.open.remove(&index);
         }
-        Ok(())
+        Ok(answered)
     }
 
     /// At the end none may be pending.

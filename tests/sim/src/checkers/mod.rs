@@ -10,6 +10,7 @@ pub(crate) mod convergence;
 pub(crate) mod disks;
 pub(crate) mod election_safety;
 pub(crate) mod exactly_once;
+pub(crate) mod false_alarms;
 pub(crate) mod identity;
 pub(crate) mod key_model;
 pub(crate) mod leader_append_only;
@@ -45,6 +46,7 @@ pub(crate) mod writes;
 use kv_service::KvMachine;
 use raft_core::{Effect, LogIndex, Raft, RoleName, Term};
 use raft_node::driver::Work;
+use raft_node::testing::guards::Circumstance;
 use raft_node::{DiskJob, NodeEvent};
 
 use self::stalled_leader::Surroundings;
@@ -116,7 +118,7 @@ pub(crate) struct Checkers {
     slices: slices::Slices,
     stalled_leader: stalled_leader::StalledLeader,
     pub(crate) answers: answers::Answers,
-    pub(crate) identity: identity::Identity,
+    pub(crate) alarms: false_alarms::FalseAlarms,
     pub(crate) read_indexes: read_index::ReadIndexes,
     pub(crate) real_time: real_time::RealTime,
     pub(crate) linearizable: linearizable::Linearizable,
@@ -149,7 +151,7 @@ impl Checkers {
             slices: slices::Slices::new(nodes),
             stalled_leader: stalled_leader::StalledLeader::new(nodes),
             answers: answers::Answers::default(),
-            identity: identity::Identity,
+            alarms: false_alarms::FalseAlarms::new(nodes),
             read_indexes: read_index::ReadIndexes::default(),
             real_time: real_time::RealTime::default(),
             linearizable: linearizable::Linearizable::default(),
@@ -171,6 +173,7 @@ impl Checkers {
 
     /// A stopped server's disk was replaced by an empty one, which has promised nothing.
     pub(crate) fn wiped(&mut self, node: usize) {
+        self.alarms.note_everywhere(Circumstance::ReplacedDisk);
         self.disks.wiped(node);
         self.one_vote.forget(node);
         self.monotone.forget(node);
@@ -224,7 +227,6 @@ impl Checkers {
         self.slices.observe(step, &self.ledger, coverage).map_err(named("No reader sees a part of a revision"))?;
         let stalled = self.stalled_leader.observe(step, surroundings);
         stalled.map_err(named("A leader with a stalled disk is replaced"))?;
-        self.answers.observe(step).map_err(named("Every request gets one response"))?;
         self.read_indexes.observe(step, &self.ledger);
         count_rare(step, coverage);
         Ok(())

@@ -1,9 +1,9 @@
 //! Equal state at equal index (rule 10): every server's state is that of the committed log up to its applied index; and so
-//! are the extent and the size of its history (rule 9). The servers' own comparisons of hashes are right.
+//! are the extent and the size of its history (rule 9).
 
 use kv_service::KvMachine;
 use raft_core::LogIndex;
-use raft_node::{NodeEvent, PeerIdentity, PeerMessage, Replica};
+use raft_node::{PeerIdentity, PeerMessage, Replica};
 
 use super::ledger::{Ledger, Mark};
 use super::{Step, Verdict};
@@ -15,10 +15,6 @@ pub(crate) struct StateHashes;
 
 impl StateHashes {
     pub(crate) fn observe(&self, step: &Step<'_>, ledger: &Ledger) -> Verdict {
-        // No memory is faulty here, so a server that suspects another, or itself, has compared different things.
-        if let Some(wakeup) = step.work.events.iter().find(|event| is_suspicion(event)) {
-            return Err(format!("n{} says: {wakeup}", step.node + 1));
-        }
         let replica = step.server.replica();
         if replica.machine().store().is_applying() || replica.is_restoring() {
             // Its state is that of no index, or is dropped. `slices` checks what it shows.
@@ -71,14 +67,4 @@ impl HashDue {
         }
         Err(format!("is at the compared index {}, and sends no hash", self.index))
     }
-}
-
-const fn is_suspicion(event: &NodeEvent) -> bool {
-    matches!(
-        event,
-        NodeEvent::Quarantined { .. }
-            | NodeEvent::Unsound { .. }
-            | NodeEvent::Diverged { .. }
-            | NodeEvent::StatesDiffer { .. }
-    )
 }

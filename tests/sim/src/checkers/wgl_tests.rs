@@ -245,7 +245,7 @@ fn check_explanation(history: &History, verdict: &Verdict) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(3_000))]
+    #![proptest_config(ProptestConfig::with_cases(crate::share::share(3_000)))]
 
     #[test]
     fn correct_execution_has_an_order(seed: u64, clients in 1..9_usize, operations in 1..100_usize, unknown in 0..9_usize) {

@@ -2,7 +2,7 @@
 
 use kv_store::Policy;
 
-use super::{Scenario, Settings};
+use super::{Scenario, Settings, USUAL_LIMIT_BYTES};
 use crate::random::Random;
 use crate::time::MILLIS;
 
@@ -41,8 +41,8 @@ impl Scenario {
             election_timeout_ms: 1_000,
             heartbeat_ms: 100,
             segment_bytes: 256 << 10,
-            max_uncommitted_bytes: 128 << 20,
-            max_unsynced_bytes: 128 << 20,
+            max_uncommitted_bytes: USUAL_LIMIT_BYTES,
+            max_unsynced_bytes: USUAL_LIMIT_BYTES,
             policy: Policy { history_bytes: 1 << 28, quota_bytes: None },
             snapshot_threshold_bytes: 1 << 40,
             snapshot_chunk_bytes: 1 << 20,

@@ -4,6 +4,7 @@
 //! as they are, so lists become outdated.
 
 use kv_store::api::{MemberChange, RequestBody};
+use raft_node::testing::guards::Circumstance;
 
 use super::World;
 use crate::coverage::Count;
@@ -60,6 +61,7 @@ impl World {
         };
 
         self.coverage.count(Count::Move);
+        self.checkers.alarms.note_everywhere(Circumstance::Move);
         self.trace.line(self.now, || format!("n{} moves to {address}", node + 1));
 
         let machine = self.node_mut(node);

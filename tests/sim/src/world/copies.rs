@@ -6,6 +6,7 @@
 use raft_core::{Body, Instant, LogIndex, Message, PeerIdentity, ReadRound};
 use raft_net::LinkKind;
 use raft_node::driver::{Event as ServerEvent, Next, PeerEvent};
+use raft_node::testing::guards::Circumstance;
 use raft_node::{NodeError, PeerMessage};
 use raft_storage::MemDisk;
 
@@ -105,9 +106,8 @@ impl World {
 
         self.coverage.count(Count::RolledBack);
         self.lose_power(node, SECONDS);
-        let machine = self.node_mut(node);
-        machine.disk = copy;
-        machine.disk_state = DiskState::Rotten;
+        self.node_mut(node).disk = copy;
+        self.note_rotten(node, Circumstance::RolledBackDisk);
     }
 
     /// Returns a heartbeat of the leader, if that has surely seen `old` store a committed entry that it now lacks.

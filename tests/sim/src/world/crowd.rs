@@ -40,6 +40,7 @@ pub(crate) struct Habits {
     pub(crate) is_one_shot: bool,
     /// Whether it repeats a write to a server that is alive, as the releases up to 0.1.4 do.
     pub(crate) is_of_earlier_release: bool,
+    pub(crate) timeout: Duration,
 }
 
 #[derive(Debug)]
@@ -75,7 +76,7 @@ impl Crowd {
 }
 
 impl World {
-    /// Starts a program with the default timeout, and returns its number.
+    /// Starts a program, and returns its number.
     pub(crate) fn start_program(&mut self, habits: Habits) -> usize {
         let config = ClientConfig::new((0..self.scenario.nodes).map(address_of));
         let library = ClientState::new(config, habits.is_one_shot, self.random.wide()).expect("a valid configuration");
@@ -89,7 +90,8 @@ impl World {
         let now = self.crowd_clock();
         let request = CallRequest::write(command);
         let is_lengthy = request.is_lengthy();
-        let call = Call::new(request, now + ClientConfig::default().timeout);
+        let timeout = self.crowd.programs.get(program).expect("a program of this run").habits.timeout;
+        let call = Call::new(request, now + timeout);
         let mut write = Write { call, program, purpose, began: self.now, is_lengthy, node: 0, id: None };
 
         let library = &self.crowd.program(&write).library;

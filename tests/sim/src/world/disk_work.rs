@@ -1,7 +1,8 @@
 //! The work of disks: jobs for the log and for snapshots, side by side, each in order; and reads of the log.
 
 use raft_node::driver::Completion;
-use raft_node::{DiskCompletion, DiskJob, LogRead};
+use raft_node::testing::guards::Guard;
+use raft_node::{DiskCompletion, DiskJob, LogRead, NodeError};
 use raft_storage::WriteError;
 
 use super::{DISK_IDLE, Event, World};
@@ -65,9 +66,12 @@ impl World {
 
     /// Reports finished jobs to the server; if the disk has failed, the server stops. Returns whether it continues.
     pub(super) fn disk_says(&mut self, node: usize, done: Result<Vec<DiskCompletion>, WriteError>) -> bool {
-        let Ok(done) = done else {
-            self.fail_stop(node);
-            return false;
+        let done = match done {
+            Ok(done) => done,
+            Err(error) => {
+                self.fail_stop(node, &error.into());
+                return false;
+            }
         };
         let Some(mut process) = self.node_mut(node).process.take() else { return false };
         self.checkers.disks.done(node, &done, process.storage.formation());
@@ -117,7 +121,8 @@ impl World {
     }
 
     /// The disk failed: the server stops at once (rule 1), and starts again later.
-    fn fail_stop(&mut self, node: usize) {
+    fn fail_stop(&mut self, node: usize, error: &NodeError) {
+        self.judge_guard(node, Guard::of_exit(error), error);
         self.coverage.count(Count::FailStop);
         let id = self.node(node).id;
         self.trace.line(self.now, || format!("{id} stops: its disk failed"));
@@ -211,7 +216,7 @@ impl World {
                     let what = format!("n{}: {failure}", node + 1);
                     self.require(Err(Violation::new("A snapshot that was stored can be restored", what)));
                 }
-                self.fail_stop(node);
+                self.fail_stop(node, &failure.into());
             }
         }
     }

@@ -1,6 +1,7 @@
 //! Faults: each begins at its time, and is reversed when it ends.
 
 use raft_core::{MemberRole, RoleName};
+use raft_node::testing::guards::Circumstance;
 use raft_storage::MemDisk;
 
 use super::{Event, World};
@@ -69,8 +70,7 @@ impl World {
             FaultKind::Stall => self.inject_stall(node, &mut choice, &fault),
             FaultKind::DiskError => {
                 self.coverage.count(Count::DiskError);
-                let calls = choice.below(12);
-                self.node(node).disk.fail_after(calls);
+                self.fail_disk_after(node, choice.below(12));
             }
             FaultKind::DiskFull => self.inject_full_disk(index, node, &mut choice, &fault),
             FaultKind::BitRot => self.inject_corruption(node, &mut choice, &fault),
@@ -100,6 +100,8 @@ impl World {
                 let node = self.leader().filter(|_| choice.chance(700)).unwrap_or(node);
                 self.shut_down(node, fault.lasts);
             }
+            FaultKind::StopAll => self.shut_down_all(&mut choice, fault.lasts),
+            FaultKind::TouchFiles => self.touch_files(node),
             FaultKind::ChangeMembers => self.change_members(node, &mut choice, fault.lasts),
             FaultKind::Move => self.inject_move(node, &mut choice, &fault),
             FaultKind::Typo => self.inject_typo(node, &mut choice, &fault),
@@ -129,6 +131,7 @@ impl World {
         let everywhere = choice.chance(300);
         let filled: Vec<usize> = if everywhere { (0..self.nodes.len()).collect() } else { vec![node] };
         self.coverage.count(if everywhere { Count::DisksFull } else { Count::DiskFull });
+        self.checkers.alarms.note_everywhere(Circumstance::FullDisk);
         for &node in &filled {
             let disk = &self.node(node).disk;
             // Another server may take the remaining space, or leave a little.
@@ -254,6 +257,7 @@ impl World {
         let machine = self.node_mut(node);
         machine.disk = empty_disk(node);
         machine.disk_state = DiskState::Wiped;
+        machine.is_emptied = true;
     }
 
     // --- the network ---------------------------------------------------------------------------------------------
@@ -393,6 +397,9 @@ impl World {
             FaultKind::Distance => conditions.delay = choice.between(20 * MILLIS, 350 * MILLIS),
             FaultKind::NarrowLink => conditions.bytes_per_second = Some(choice.pick(&[500, 4 << 10, 32 << 10])),
             _ => conditions.largest_bytes = Some(choice.pick(&[80, 200, 1_000])),
+        }
+        if fault.kind != FaultKind::Distance {
+            self.checkers.alarms.note_everywhere(Circumstance::Overload);
         }
         self.coverage.count(Count::BadSite);
         let others = (0..self.nodes.len()).filter(|&other| other != node);

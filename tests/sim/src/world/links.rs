@@ -202,9 +202,7 @@ impl World {
             Err(refusal) => {
                 self.coverage.count(Count::HandshakeRefused);
                 self.trace.line(self.now, || format!("{dialler_id} gets no link to {peer}: {refusal}"));
-                let verdict =
-                    self.checkers.identity.refused(&self.nodes, self.node(from), self.node(to), peer, &refusal);
-                self.require(verdict);
+                self.judge_rejection(from, to, peer, &refusal);
                 return Err(DialError::Rejected);
             }
         };

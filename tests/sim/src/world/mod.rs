@@ -3,13 +3,14 @@
 //! One thread, one queue, no clock but the queue's. If two events could happen in either order, the seed decides.
 
 mod addresses;
+mod alarms;
 mod archiver;
 pub(crate) mod client;
 mod copies;
 pub(crate) mod crowd;
-mod deletions;
 mod disk_work;
 mod faults;
+mod files;
 mod inquiries;
 mod interruptions;
 mod links;
@@ -200,6 +201,7 @@ impl World {
             violation: None,
             scenario,
         };
+        world.note_setup();
         for node in 0..count {
             let at = world.random.below(SECONDS / 5);
             world.plan_start(node, at);

@@ -4,12 +4,13 @@
 
 use kv_store::api::{Leadership, MemberChange, Request, RequestBody, RequestErrorKind, Response, ResponseBody};
 use kv_store::auth::ROOT;
-use raft_core::MemberRole;
+use raft_core::{MemberRole, NodeId};
 use raft_net::{Frame, FrameKind};
+use raft_node::testing::guards::Circumstance;
 
 use super::{Event, Owner, World};
 use crate::checkers::Violation;
-use crate::checkers::identity::Identity;
+use crate::checkers::identity;
 use crate::coverage::Count;
 use crate::node::{DiskState, KvEvent, Node, Process, ProcessEvent};
 use crate::random::Random;
@@ -131,8 +132,18 @@ impl World {
         if matches!(change, MemberChange::Promote { .. } | MemberChange::Add { becomes_voter: true, .. }) {
             self.checkers.membership.promotable.push(id);
         }
+        if matches!(change, MemberChange::Remove { .. }) {
+            self.note_removal(id);
+        }
         self.operator.changes_until = self.operator.changes_until.max(self.now + patience + SECONDS);
         self.send_as_operator(asked, RequestBody::ChangeMembers { change }, patience);
+    }
+
+    fn note_removal(&mut self, id: NodeId) {
+        for (node, _) in self.nodes.iter().enumerate().filter(|(_, machine)| machine.id == id) {
+            self.checkers.alarms.note(node, Circumstance::Removal);
+            self.checkers.alarms.note(node, Circumstance::Stranger);
+        }
     }
 
     fn is_any_voter_lost(&self) -> bool {
@@ -144,7 +155,7 @@ impl World {
     /// A replaced disk that a committed configuration makes a voter again is as good as the old one.
     pub(crate) fn note_admitted(&mut self) {
         let Some(configuration) = self.checkers.membership.last_committed() else { return };
-        let is_back = |node: &Node| node.disk_state == DiskState::Wiped && Identity::votes(node, configuration);
+        let is_back = |node: &Node| node.disk_state == DiskState::Wiped && identity::votes(node, configuration);
         let back: Vec<usize> =
             self.nodes.iter().enumerate().filter(|(_, node)| is_back(node)).map(|(index, _)| index).collect();
         for index in back {
@@ -166,6 +177,17 @@ impl World {
         let number = process.number;
         self.coverage.count(Count::Stop);
         self.report_after(0, node, number, KvEvent::Stop);
+    }
+
+    /// All servers begin a graceful shutdown, and start again in any order.
+    pub(crate) fn shut_down_all(&mut self, choice: &mut Random, longest_outage: Time) {
+        self.coverage.count(Count::StopAll);
+
+        for node in 0..self.nodes.len() {
+            // A supervisor starts it again at once.
+            let outage = if choice.chance(200) { 0 } else { choice.below(longest_outage) };
+            self.shut_down(node, outage);
+        }
     }
 
     /// A graceful shutdown ends: all requests have responses, and the disk has written its jobs.

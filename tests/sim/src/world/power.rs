@@ -3,6 +3,7 @@
 use kv_service::{ClientService, KvMachine, ServiceLimits};
 use raft_core::{DiskId, Entry, Instant, LogIndex, Raft};
 use raft_node::driver::DataDir;
+use raft_node::testing::guards::{Circumstance, Guard};
 use raft_node::{DiskQueue, FeatureLevels, PeerIdentity, Randomness, RecoveredServer, StartError};
 use raft_storage::{Corruption, LogReader, OpenError, Unsynced};
 
@@ -42,10 +43,11 @@ impl World {
         let may_be_interrupted = self.node(node).disk_state == DiskState::Rotten && self.random.chance(400);
         if may_be_interrupted {
             let calls = self.random.below(60);
-            self.node(node).disk.fail_after(calls);
+            self.fail_disk_after(node, calls);
         }
 
-        let disk = SimDisk::new(self.node(node).disk.clone(), misdirected.clone());
+        let machine = self.node(node);
+        let disk = SimDisk::new(machine.disk.clone(), misdirected.clone()).with_times(machine.file_times.clone());
         let recovered = self.start_server(node, &disk, seed);
 
         let has_misread = was_to_misread && misdirected.is_over();
@@ -170,13 +172,22 @@ impl World {
         let clock = self.node(node).clock(self.now, self.now);
         self.first_step(node, &mut process, clock);
         self.plan_look(node, &mut process);
+        self.plan_file_check(node, number);
         self.node_mut(node).process = Some(process);
+
+        // The new disk ID has put an end to a rollback.
+        self.checkers.alarms.end(node, Circumstance::RolledBackDisk);
     }
 
     /// The state of a corrupt disk after a server has started from it.
     fn note_corruption(&mut self, node: usize, disk: DiskId, damage: Option<Corruption>, is_recovering: bool) {
+        let is_another = self.node_mut(node).disk_id.replace(disk).is_some_and(|before| before != disk);
+        let was_emptied = std::mem::take(&mut self.node_mut(node).is_emptied);
+        if is_another && !was_emptied {
+            self.judge_guard(node, Guard::Erasure, &"it has a new disk ID");
+        }
+
         let machine = self.node_mut(node);
-        let is_another = machine.disk_id.replace(disk).is_some_and(|before| before != disk);
         match (machine.disk_state, damage) {
             (DiskState::Rotten, _) if is_another => {
                 machine.disk_state = DiskState::Wiped;
@@ -228,6 +239,8 @@ impl World {
     fn note_refused_start(&mut self, node: usize, error: &StartError) {
         let id = self.node(node).id;
         self.trace.line(self.now, || format!("{id} does not start: {error}"));
+        self.judge_guard(node, Guard::of_refused_start(error), error);
+
         if matches!(error, StartError::FeatureLevel { .. }) {
             // A downgrade is impossible; the operator installs the previous version.
             self.coverage.count(Count::DowngradeRefused);
@@ -257,6 +270,18 @@ impl World {
         }
         let at = self.now + self.random.between(SECONDS / 5, SECONDS);
         self.plan_start(node, at);
+    }
+
+    /// Lets all writes to a disk fail after the next `calls`.
+    pub(super) fn fail_disk_after(&mut self, node: usize, calls: u64) {
+        self.node(node).disk.fail_after(calls);
+        self.checkers.alarms.note(node, Circumstance::FailingDisk);
+    }
+
+    /// Notes that a disk has lost data.
+    pub(super) fn note_rotten(&mut self, node: usize, cause: Circumstance) {
+        self.node_mut(node).disk_state = DiskState::Rotten;
+        self.checkers.alarms.note(node, cause);
     }
 
     /// The process ends; what it wrote and did not sync is still in the page cache.

@@ -39,7 +39,7 @@ impl Recording {
         self.push(now, node, Kind::Fault { fault, peer: None, ms: None });
     }
 
-    #[cfg(test)]
+    #[cfg(all(test, feature = "whole-runs"))]
     pub(crate) fn take_events(&mut self) -> Vec<Event> {
         std::mem::take(&mut self.events)
     }

@@ -7,6 +7,7 @@
 use std::collections::BTreeSet;
 
 use raft_core::{Configuration, Half, LogPosition, NodeId};
+use raft_node::testing::guards::Circumstance;
 use raft_storage::{Disk, MemDisk, Options, Storage};
 
 use super::World;
@@ -93,7 +94,7 @@ impl World {
             spoil(&disk, &name, choice, true)
         };
         if is_spoilt {
-            self.node_mut(node).disk_state = DiskState::Rotten;
+            self.note_rotten(node, Circumstance::CorruptDisk);
             self.coverage.count(Count::BitRot);
             let id = self.node(node).id;
             self.trace.line(self.now, || format!("{id}: {name} rots"));
@@ -108,7 +109,7 @@ impl World {
             return false;
         }
         machine.disk.lose_writes(HARD_STATE, Some(choice.pick(&SLOT_OFFSETS) as u64));
-        machine.disk_state = DiskState::Rotten;
+        self.note_rotten(node, Circumstance::CorruptDisk);
         self.coverage.count(Count::LostWrites);
         true
     }
@@ -154,7 +155,7 @@ impl World {
                         self.coverage.count(Count::UniqueLoss);
                     }
                     lost.extend(missing);
-                    self.node_mut(node).disk_state = DiskState::Rotten;
+                    self.note_rotten(node, Circumstance::CorruptDisk);
                     self.coverage.count(Count::ScatteredRot);
                     self.trace.line(self.now, || format!("{id}: {name} rots, like the others'"));
                     break;

@@ -8,13 +8,14 @@ use kv_service::KvMachine;
 use raft_core::{Effect, Instant};
 use raft_net::Frame;
 use raft_node::driver::{ClientEvent, Completion, Next, PeerEvent, Request, Work};
+use raft_node::testing::guards::Guard;
 use raft_node::{ConnectionId, Failure, NodeEvent, PeerIdentity, PeerMessage, SnapshotDone, Waiter};
 use tokio::sync::oneshot;
 
 use super::{Event, World};
 use crate::checkers::stalled_leader::Surroundings;
 use crate::checkers::state_hash::HashDue;
-use crate::checkers::{Step, Violation, read_index};
+use crate::checkers::{Step, false_alarms, read_index};
 use crate::coverage::Count;
 use crate::node::{Ambush, DiskState, KvEvent, Process, ProcessEvent};
 use crate::time::{MILLIS, Time};
@@ -227,7 +228,7 @@ impl World {
             process.server.step(now, KvEvent::Client(connection, ClientEvent::Connected(caller)));
         }
 
-        self.checkers.answers.asked(node, process.number, connection, &frame);
+        self.checkers.answers.asked(node, now, connection, &frame);
         process.server.step(now, KvEvent::Client(connection, ClientEvent::Frame(frame)));
     }
 
@@ -251,7 +252,13 @@ impl World {
                 Next::Drain => {}
                 Next::Wait => break ControlFlow::Continue(()),
                 Next::Exit => break ControlFlow::Break(()),
-                Next::Fail(error) => panic!("{} fails: {error}", process.identity.id),
+                Next::Fail(error) => {
+                    // No fault of a run gives a server cause for this, whatever has happened to its machine.
+                    let verdict =
+                        false_alarms::judge(node, Guard::of_exit(&error), &error, |_| false, &mut self.coverage);
+                    self.require(verdict);
+                    return ControlFlow::Continue(());
+                }
             }
         };
 
@@ -323,11 +330,11 @@ impl World {
         }
 
         for (connection, frame) in replies.frames {
+            self.judge_response(node, clock, connection, &frame);
             self.send_reply(connection, frame);
         }
         for (_, reason) in replies.closed {
-            let what = format!("{} closed a client's connection: {reason}", process.identity.id);
-            self.require(Err(Violation::new("Clients and servers understand each other", what)));
+            self.judge_guard(node, Guard::Expulsion, &reason);
         }
 
         next
@@ -337,13 +344,14 @@ impl World {
         let id = self.node(node).id;
         self.trace.line(self.now, || format!("{id} {event}"));
 
+        if let Some(guard) = Guard::of_event(event) {
+            self.judge_guard(node, guard, event);
+        }
+
         let is_recovering = self.node(node).disk_state == DiskState::Recovering;
         match event {
             NodeEvent::SnapshotTaken { size_bytes, .. } => {
                 self.largest_snapshot = self.largest_snapshot.max(*size_bytes)
-            }
-            NodeEvent::DiskOutdated { .. } => {
-                self.require_property("Only a disk that was rolled back is outdated", Err(event.to_string()));
             }
             NodeEvent::DamageFound { .. } => self.coverage.count(Count::ScrubFound),
             NodeEvent::Protocol { effect: Effect::Recovered { .. }, .. } if is_recovering => {

@@ -6,9 +6,10 @@
 
 use raft_core::{DiskId, NodeId};
 use raft_net::LinkKind;
+use raft_node::testing::guards::Circumstance;
 
 use super::{Event, World};
-use crate::checkers::identity::Identity;
+use crate::checkers::identity;
 use crate::coverage::Count;
 use crate::network::KINDS;
 use crate::node::{DiskState, index_of};
@@ -54,6 +55,7 @@ impl World {
     pub(crate) fn inject_twins(&mut self) {
         let Some((first, second)) = self.pair() else { return };
         self.twins.is_second_reached = true;
+        self.checkers.alarms.note_everywhere(Circumstance::ReplacedDisk);
         self.cut_off_for_twins(&[first]);
         let machine = self.node_mut(second);
         machine.is_off = false;
@@ -65,7 +67,7 @@ impl World {
     /// The first machine stays away until the second one is a voter; from then on the address switches between them.
     pub(crate) fn switch_twins(&mut self) {
         let Some((first, second)) = self.pair().filter(|_| !self.is_healed) else { return };
-        let is_voter = |configuration| Identity::votes(self.node(second), configuration);
+        let is_voter = |configuration| identity::votes(self.node(second), configuration);
         if !self.twins.have_met && self.checkers.membership.last_committed().is_some_and(is_voter) {
             self.twins.have_met = true;
             self.coverage.count(Count::Twins);

@@ -1,7 +1,7 @@
 //! What servers learn of each other in handshakes, which take no time here.
 
 use raft_core::NodeId;
-use raft_net::{Announcement, Hello, LinkKind, Welcome};
+use raft_net::{Announcement, HandshakeRefusal, Hello, LinkKind, Welcome};
 
 use super::{Program, Rig, address_of};
 use crate::replica::{Inquiry, PeerEvent};
@@ -21,6 +21,39 @@ impl<P: Program> Rig<P> {
         let announced = self.announcement_of(from);
 
         self.give(to, PeerEvent::Announced { from: identity, announced });
+    }
+
+    /// Lets `from` dial `to` again, by all the rules of a real handshake. Nothing happens if it could not reach it.
+    ///
+    /// # Errors
+    /// Why either side rejects the other. That changes nothing for their messages.
+    pub fn shake_hands(&mut self, from: NodeId, to: NodeId) -> Result<(), HandshakeRefusal> {
+        let is_awake = |id| self.awake().any(|awake| awake == id);
+        if from == to || !is_awake(from) || !is_awake(to) || !self.can_connect(from, to) {
+            return Ok(());
+        }
+
+        let dialler = self.running(from).server.handshakes().lock().clone();
+        let acceptor = self.running(to).server.handshakes().lock().clone();
+        let hello = dialler.hello(to, LinkKind::Control);
+        // No node here runs on two disks at once.
+        let is_connected = |_, _| false;
+
+        let mut events = Vec::new();
+        let accepted = acceptor.accept(&hello, &dialler.announcement_to(to), SERVES, is_connected, &mut events);
+        self.handle_all(to, events);
+
+        let (welcome, announced) = accepted?;
+        dialler.check_acceptor(to, &welcome, &announced, is_connected)?;
+        self.handle_all(from, dialler.events_of_link(to, LinkKind::Control, welcome, Some(announced)));
+        Ok(())
+    }
+
+    fn handle_all(&mut self, id: NodeId, events: Vec<PeerEvent>) {
+        if self.is_running(id) {
+            events.into_iter().for_each(|event| self.give(id, event));
+            self.flush(id);
+        }
     }
 
     fn announcement_of(&mut self, id: NodeId) -> Announcement {

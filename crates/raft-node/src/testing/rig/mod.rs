@@ -4,6 +4,7 @@
 //! This is the mechanism of [`Cluster`](super::Cluster). The tests of this workspace use it directly, and it is not covered by the
 //! promise of compatibility.
 
+mod calls;
 mod driver;
 mod handshakes;
 mod links;
@@ -18,6 +19,7 @@ use raft_core::{Instant, NodeId, PeerIdentity};
 use raft_net::Frame;
 use raft_storage::{MIN_SEGMENT_BYTES, MemDisk, Storage};
 
+pub use self::calls::Calls;
 pub use self::links::Link;
 pub use self::probe::Probe;
 pub use self::steps::Step;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use raft_core::{Instant, NodeId};
-use raft_storage::LogReader;
+use raft_storage::{FileCheck, LogReader, WriteError};
 
 use super::{Link, Program, Rig};
 use crate::disk::jobs::{MachineDone, MachineJob};
@@ -108,6 +108,28 @@ impl<P: Program> Rig<P> {
             Ok(done) => running.done.extend(done),
             Err(error) => self.fail(id, error.into()),
         }
+    }
+
+    /// Marks the end of the log and checks the directory, as the disk's thread does while it has no jobs.
+    pub fn tend_disk(&mut self, id: NodeId) {
+        let is_idle = self.awake().any(|awake| awake == id) && self.running(id).jobs.is_empty();
+        if !is_idle || self.stalled.contains(&id) {
+            return;
+        }
+
+        match self.check_idle_disk(id) {
+            Ok(check) => self.handle(id, Completion::FileCheck(check)),
+            Err(error) => self.fail(id, error.into()),
+        }
+    }
+
+    fn check_idle_disk(&mut self, id: NodeId) -> Result<FileCheck, WriteError> {
+        let running = self.running_mut(id);
+        let mut done = running.queue.mark_idle(&mut running.storage)?;
+        let check = running.queue.check_files(&mut running.storage, &mut done)?;
+
+        running.done.extend(done);
+        Ok(check)
     }
 
     fn run_snapshot_job(&mut self, id: NodeId) -> Result<(), NodeError> {

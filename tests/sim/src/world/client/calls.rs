@@ -51,7 +51,12 @@ impl World {
             Waits::Connection => self.report(client, |call, library, now| {
                 call.handle_unreachable(library, "the server is silent".to_owned(), now)
             }),
-            Waits::Response { .. } if operation.is_impatient => self.abandon(client),
+            Waits::Response { node, .. } if operation.is_impatient => {
+                self.abandon(client);
+                if self.random.chance(500) {
+                    self.hang_up(client, node);
+                }
+            }
             Waits::Response { node, process, .. } => {
                 let is_there = self.node(node).process(process).is_some();
                 let lost = || ConnectionError::Lost("the connection broke".to_owned());

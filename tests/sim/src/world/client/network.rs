@@ -9,13 +9,14 @@ use kv_store::api::{self, RequestBody, RequestErrorKind, Response, ResponseBody}
 use kv_store::ops::{OpRequest, Write};
 use kv_store::protocol::ANY_SIZE_LEVEL;
 use raft_net::{Frame, FrameKind};
+use raft_node::driver::ClientEvent;
 use raft_node::{ConnectionId, Serves};
 
 use super::{Operation, Visit, Waits};
 use crate::checkers::Violation;
 use crate::coverage::Count;
 use crate::envelope;
-use crate::node::{ProcessEvent, index_at};
+use crate::node::{KvEvent, ProcessEvent, index_at};
 use crate::time::{MILLIS, SECONDS};
 use crate::workload::Request;
 use crate::world::{Event, Owner, World};
@@ -113,6 +114,15 @@ impl World {
             self.schedule(at, Event::Arrive { node, process, what });
         }
         self.wait(client, Waits::Response { id, node, process }, until);
+    }
+
+    /// A client closes its connection to a server, which may still work on its requests.
+    pub(super) fn hang_up(&mut self, client: usize, node: usize) {
+        let Some((connection, process)) = self.client(client).connections.remove(&node) else { return };
+        self.coverage.count(Count::ClientLeft);
+
+        self.connections.remove(&connection);
+        self.report_after(0, node, process, KvEvent::Client(connection, ClientEvent::Left));
     }
 
     fn note_visit(&mut self, client: usize, node: usize) {

@@ -14,12 +14,13 @@ use bytes::Bytes;
 use kv_service::RedisLease;
 use raft_core::{Raft, Term};
 use raft_node::Failure;
+use raft_node::testing::guards::Circumstance;
 use redis_engine::{Anybody, ClientId, Clock, Dispatch, Executor, Peer, Reason, Request, Round, Settings};
 use redis_state::{Entry, Progress};
 use tokio::sync::oneshot::{self, error::TryRecvError};
 
 use super::{Downward, Redis, RedisEvent, Upward};
-use crate::checkers::Violation;
+use crate::checkers::false_alarms::guard_of_closure;
 use crate::coverage::Count;
 use crate::node::{Process, ProcessEvent};
 use crate::time::{MILLIS, SECONDS, Time};
@@ -83,20 +84,20 @@ struct Epoch {
     executor: Executor,
     /// With the time at which the last delivery arrives, so that they stay in order.
     connections: BTreeMap<ClientId, Time>,
+    /// Whether a connection that has lost its executor has arrived.
+    has_resumed: bool,
     drains_until: Option<Time>,
     lease: Option<Arc<RedisLease>>,
 }
 
 impl Epoch {
-    /// These clients give no cause to be closed, except that they may not be resumed.
-    fn check_closures(&mut self, world: &mut World) {
+    fn check_closures(&mut self, world: &mut World, node: usize) {
         for (reason, closures) in self.executor.take_closures() {
             world.coverage.add(Count::RedisNotResumed, closures.count);
             world.trace.line(world.now, || format!("an executor closes a connection: {}", reason.text));
 
-            if !["lost_reply", "unknown_outcome", "missed_message"].contains(&reason.label) {
-                world.require(Err(Violation::new("Clients and servers understand each other", reason.text.to_owned())));
-            }
+            let failover = self.has_resumed.then_some(Circumstance::Failover);
+            world.judge_guard_with(node, guard_of_closure(reason.cause), &reason.text, failover);
         }
     }
 
@@ -187,8 +188,11 @@ impl Redis {
 
         let peer = || Peer { address: SocketAddr::from((Ipv4Addr::LOCALHOST, 0)), user: Arc::new(Anybody) };
         match what {
-            Upward::Opened(Some(ticket)) => epoch.executor.handle_attached(connection, peer(), &ticket),
-            Upward::Opened(None) => epoch.executor.handle_connected(connection, peer()),
+            Upward::Opened { ticket: Some(ticket), is_resumed } => {
+                epoch.has_resumed |= is_resumed;
+                epoch.executor.handle_attached(connection, peer(), &ticket);
+            }
+            Upward::Opened { ticket: None, .. } => epoch.executor.handle_connected(connection, peer()),
             Upward::Lost => {
                 epoch.connections.remove(&connection);
                 epoch.executor.handle_lost(connection);
@@ -276,7 +280,7 @@ impl Redis {
         let Round { requests, dispatches, .. } = epoch.executor.work();
         world.coverage.add(Count::RedisDrained, if is_deposed { dispatches.len() as u64 } else { 0 });
         self.dispatch(world, epoch, dispatches);
-        epoch.check_closures(world);
+        epoch.check_closures(world, node);
 
         let resumes = epoch.executor.is_ready_to_hand_over();
         if resumes {
@@ -333,7 +337,7 @@ impl Redis {
         executor.enable_sessions(Duration::from_secs(1));
         let server = &mut world.node_mut(node).process.as_mut()?.server;
         let lease = self.plan.has_lease_reads.then(|| server.with_service(|service, _| service.share_redis_lease()));
-        Some(Epoch { executor, connections: BTreeMap::new(), drains_until: None, lease })
+        Some(Epoch { executor, connections: BTreeMap::new(), has_resumed: false, drains_until: None, lease })
     }
 
     /// Hands a request to the server, unless it is lost. Returns `false` if the epoch ends here.

@@ -59,7 +59,7 @@ pub(crate) enum RedisEvent {
 /// What an executor learns about a connection.
 #[derive(Debug)]
 pub(crate) enum Upward {
-    Opened(Option<Box<Ticket>>),
+    Opened { ticket: Option<Box<Ticket>>, is_resumed: bool },
     Input(Vec<u8>),
     InputEnded,
     Written(u64),

@@ -54,6 +54,7 @@ impl Redis {
         let chosen = self.random.index(open.len());
         let Some((node, gateway)) = open.get_mut(chosen) else { return false };
 
+        let is_resumed = way.id != ClientId::default();
         self.last_connection += 1;
         way.id = ClientId(self.last_connection);
         way.node = Some(**node);
@@ -62,7 +63,7 @@ impl Redis {
         way.arrives_at = 0;
 
         let (ticket, input) = way.session.as_ref().map(|session| session.attach(self.last_connection)).unzip();
-        way.send(world, self.delay(), Upward::Opened(ticket));
+        way.send(world, self.delay(), Upward::Opened { ticket, is_resumed });
         way.send(world, self.delay(), Upward::Input(input.unwrap_or_default().into()));
         true
     }

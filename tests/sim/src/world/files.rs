@@ -1,6 +1,9 @@
-//! A clean-up job deletes files under a running server, which has to write them again (rule 18).
+//! Other programs handle the files of a running server, which checks its directory once a second (rule 18).
+//!
+//! A clean-up job deletes files, and the server has to write them again. A backup program changes only their times.
 
 use raft_node::driver::Completion;
+use raft_node::testing::guards::Circumstance;
 use raft_storage::{Disk, FileCheck};
 
 use super::{Event, World};
@@ -12,7 +15,9 @@ use crate::time::SECONDS;
 impl World {
     pub(super) fn delete_files(&mut self, node: usize, choice: &mut Random) {
         let machine = self.node(node);
-        let Some(process) = machine.process.as_ref().map(|process| process.number) else { return };
+        if machine.process.is_none() {
+            return;
+        }
         // If the process ends too soon, the disk is lost.
         if machine.disk_state != DiskState::Sound || !self.may_lose(node) || !self.checkers.disks.is_formed(node) {
             return;
@@ -26,14 +31,28 @@ impl World {
         self.trace.line(self.now, || format!("n{}: {prefix}* is deleted", node + 1));
         self.coverage.count(Count::FilesDeleted);
 
-        let machine = self.node_mut(node);
-        machine.disk_state = DiskState::Rotten;
-        machine.lacks_files = true;
-        self.schedule(self.now + choice.below(SECONDS), Event::CheckFiles { node, process });
+        self.note_rotten(node, Circumstance::DeletedFiles);
+        self.node_mut(node).lacks_files = true;
     }
 
-    /// Checks the directory once a second, as the node's disk thread does, until it is complete.
+    pub(super) fn touch_files(&mut self, node: usize) {
+        self.node(node).file_times.touch();
+        self.checkers.alarms.note(node, Circumstance::TouchedFiles);
+    }
+
+    pub(super) fn plan_file_check(&mut self, node: usize, process: u64) {
+        self.schedule(self.now + SECONDS, Event::CheckFiles { node, process });
+    }
+
+    /// Checks the directory, as the node's disk thread does.
     pub(super) fn check_files(&mut self, node: usize, number: u64) {
+        if self.node(node).process(number).is_some() {
+            self.plan_file_check(node, number);
+        }
+        if self.node(node).stalled_until > self.now {
+            return;
+        }
+
         let Some(process) = self.node_mut(node).process_mut(number) else { return };
         let mut done = Vec::new();
         let check = match process.queue.check_files(&mut process.storage, &mut done) {
@@ -46,17 +65,15 @@ impl World {
         self.disk_says(node, Ok(done));
         self.arrive(node, number, ProcessEvent::of(Completion::FileCheck(check.clone())));
 
-        if check != FileCheck::Intact {
-            return self.schedule(self.now + SECONDS, Event::CheckFiles { node, process: number });
+        if check != FileCheck::Intact || !self.node(node).lacks_files || self.is_healed {
+            return;
         }
 
         // The next start must find all that the disk has confirmed.
         self.coverage.count(Count::FilesRewritten);
-        if !self.is_healed {
-            let machine = self.node_mut(node);
-            machine.disk_state = DiskState::Sound;
-            machine.lacks_files = false;
-            self.lose_power(node, SECONDS / 10);
-        }
+        let machine = self.node_mut(node);
+        machine.disk_state = DiskState::Sound;
+        machine.lacks_files = false;
+        self.lose_power(node, SECONDS / 10);
     }
 }

@@ -1,0 +1,91 @@
+//! Judges the [guards](super::guards) that fire in a test cluster. An exit needs no judging: each one is a violation, unless the
+//! test has cut the power.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
+use std::time::Duration;
+
+use bytes::Bytes;
+use raft_core::{DiskId, NodeId};
+
+use super::guards::{Circumstance, Guard};
+use super::violation::{Finding, ViolationKind};
+use crate::messages::answer::Failure;
+
+/// A test that has so much unanswered at once may overload a node. Each is half of the node's own limit.
+const MANY_COMMANDS: usize = 32 << 10;
+const MANY_BYTES: usize = 32 << 20;
+
+#[derive(Default)]
+pub(super) struct Alarms {
+    of_cluster: BTreeSet<Circumstance>,
+    of_nodes: BTreeSet<(NodeId, Circumstance)>,
+    disks: BTreeMap<NodeId, DiskId>,
+    unanswered: usize,
+    unanswered_bytes: usize,
+}
+
+impl Alarms {
+    pub(super) fn note(&mut self, id: NodeId, circumstance: Circumstance) {
+        self.of_nodes.insert((id, circumstance));
+    }
+
+    pub(super) fn note_submitted(&mut self, command: &Bytes) {
+        self.unanswered += 1;
+        self.unanswered_bytes += command.len();
+
+        if self.unanswered >= MANY_COMMANDS || self.unanswered_bytes >= MANY_BYTES {
+            self.of_cluster.insert(Circumstance::Overload);
+        }
+    }
+
+    pub(super) fn note_answered(&mut self, command: &Bytes) {
+        self.unanswered -= 1;
+        self.unanswered_bytes -= command.len();
+    }
+
+    /// Judges a guard of node `id`, or one that has rejected it.
+    pub(super) fn judge(&self, id: NodeId, guard: Guard, sign: &dyn Display) -> Result<(), Finding> {
+        self.judge_with(id, guard, sign, None)
+    }
+
+    pub(super) fn judge_failure(
+        &mut self,
+        id: NodeId,
+        failure: Failure,
+        waited: Duration,
+        timeout: Duration,
+    ) -> Result<(), Finding> {
+        let (own, later) = Circumstance::of_failed_write(waited, timeout);
+        let verdict = Guard::of_failure(failure).map_or(Ok(()), |guard| self.judge_with(id, guard, &failure, own));
+
+        self.of_cluster.extend(later);
+        verdict
+    }
+
+    pub(super) fn judge_start(&mut self, id: NodeId, disk: DiskId) -> Result<(), Finding> {
+        let Some(former) = self.disks.insert(id, disk) else { return Ok(()) };
+        self.note(id, Circumstance::Restart);
+
+        if former == disk { Ok(()) } else { self.judge(id, Guard::Erasure, &"it has a new disk ID") }
+    }
+
+    fn judge_with(
+        &self,
+        id: NodeId,
+        guard: Guard,
+        sign: &dyn Display,
+        own: Option<Circumstance>,
+    ) -> Result<(), Finding> {
+        let contains = |circumstance| {
+            own == Some(circumstance)
+                || self.of_cluster.contains(&circumstance)
+                || self.of_nodes.contains(&(id, circumstance))
+        };
+
+        guard.judge(contains).map(drop).map_err(|false_alarm| {
+            let what = format!("{id}: {sign}. This is a bug in raft-node and not in the machine: {false_alarm}");
+            ViolationKind::Failure.finding(what)
+        })
+    }
+}

@@ -1,0 +1,209 @@
+//! The property *No false alarm*: a guard fires only in a run that contains its fault.
+//!
+//! A *guard* refuses, erases, exits or closes in order to protect the user. This table lists each kind once, with the faults
+//! that excuse it. The test cluster and the simulator both judge by it. It is not covered by the promise of compatibility.
+//!
+//! A row may also name a *known false alarm*: an innocent circumstance in which today's code fires, and why. The simulator
+//! requires each of those to occur, so the row must go when its cause does.
+
+mod signs;
+
+use std::fmt;
+use std::time::Duration;
+
+/// Something that a run contains. Unless it says otherwise, it concerns the node whose guard fires.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Circumstance {
+    /// Clients write more than the cluster's links, disks, machines or limits can take.
+    Overload,
+    /// The refused request has itself waited for much of its timeout.
+    Delay,
+    /// The disk of any node is full.
+    FullDisk,
+    /// A write to the disk fails.
+    FailingDisk,
+    /// The disk has lost or changed data that was synced.
+    CorruptDisk,
+    /// Files of the data directory were deleted.
+    DeletedFiles,
+    /// The data directory was returned to an earlier state.
+    RolledBackDisk,
+    /// Any node has returned with another disk, or runs on two machines.
+    ReplacedDisk,
+    /// A copy of a data directory runs beside its original.
+    Clone,
+    /// The state machine has failed, or is not deterministic.
+    FaultyMachine,
+    /// The files of a durable machine were deleted.
+    LostMachine,
+    /// A program is older than the cluster's feature level.
+    OldProgram,
+    /// A server is not a member of the cluster that it meets.
+    Stranger,
+    /// An address leads to another server than the intended one.
+    WrongAddress,
+    /// The settings or the system do not let a node run or connect.
+    BadSetup,
+    /// The operator has removed the node.
+    Removal,
+    /// Any node has returned at another address.
+    Move,
+    /// A client breaks the protocol, takes too much memory or stops reading, or is thrown out by another.
+    BadClient,
+    /// The server that has executed a connection's requests is out of reach, or does so no more.
+    Failover,
+
+    /// No fault: a node was started again.
+    Restart,
+    /// No fault: the times of files were changed, as some backup programs do.
+    TouchedFiles,
+    /// No fault: another write has failed after it had waited for a second.
+    ExpiredWrite,
+}
+
+/// An innocent circumstance in which a guard fires all the same.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct KnownAlarm {
+    /// When it fires.
+    pub circumstance: Circumstance,
+    /// Why.
+    pub cause: &'static str,
+}
+
+macro_rules! guards {
+    ($($(#[$doc:meta])+ $guard:ident: $($fault:ident)|+ $(, known at $innocent:ident: $cause:literal)?;)+) => {
+        /// A kind of guard.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        pub enum Guard { $($(#[$doc])+ $guard,)+ }
+
+        impl Guard {
+            /// Every kind.
+            pub const ALL: &[Self] = &[$(Self::$guard,)+];
+
+            /// The faults that excuse it.
+            #[must_use]
+            pub const fn faults(self) -> &'static [Circumstance] {
+                match self { $(Self::$guard => &[$(Circumstance::$fault,)+],)+ }
+            }
+
+            const fn known_alarms(self) -> &'static [KnownAlarm] {
+                match self {
+                    $(Self::$guard => &[$(KnownAlarm { circumstance: Circumstance::$innocent, cause: $cause })?],)+
+                }
+            }
+        }
+    };
+}
+
+guards! {
+    /// A request is refused as `Overloaded`.
+    Shedding: Overload | Delay,
+        known at ExpiredWrite: "after one refusal, `Shedding` lets every write wait for only a part of its timeout";
+    /// Writes are refused for a lack of space.
+    SpaceRefusal: FullDisk;
+
+    /// A state is taken to be wrong.
+    Quarantine: FaultyMachine;
+    /// The state of a durable machine is taken to be lost.
+    StateLoss: LostMachine;
+    /// A disk is marked as outdated.
+    Mark: RolledBackDisk;
+
+    /// Files are taken to be corrupt or lost, and are cut or written again.
+    Repair: CorruptDisk | DeletedFiles | RolledBackDisk,
+        known at TouchedFiles: "`Storage::check_files` takes a new modification time for new content";
+    /// A node gives up its log and its disk ID.
+    Erasure: CorruptDisk | DeletedFiles | RolledBackDisk;
+
+    /// A node exits, or does not start, because it cannot write.
+    WriteExit: FailingDisk | FullDisk;
+    /// A node exits, or does not start, because of what it finds.
+    DataExit: CorruptDisk | DeletedFiles | FaultyMachine | BadSetup;
+
+    /// A peer or a data directory is rejected for its feature level or its version.
+    VersionRejection: OldProgram;
+    /// A peer is rejected as no member of this cluster.
+    StrangerRejection: Stranger | WrongAddress | ReplacedDisk | BadSetup;
+    /// A peer is rejected or displaced for its disk ID.
+    DiskRejection: ReplacedDisk;
+    /// A peer is rejected as the copy of another process.
+    CloneRejection: Clone,
+        known at Restart: "`HandshakeView::check_process` trusts a link whose end it has not noticed yet";
+    /// A node stops serving because it is no member any more.
+    Retirement: Removal;
+    /// A member gets another address.
+    Relocation: Move;
+
+    /// A client's connection is closed for what it has done.
+    Expulsion: BadClient;
+    /// A client's connection is closed because it cannot be continued.
+    Interruption: Failover;
+}
+
+/// Why a guard may fire.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Excuse {
+    /// The run contains its fault.
+    Fault,
+    /// It does not, but the table knows the cause.
+    Known(KnownAlarm),
+}
+
+/// A guard has fired without an excuse.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct FalseAlarm(pub Guard);
+
+impl Guard {
+    /// Its known false alarm, if it has one.
+    #[must_use]
+    pub const fn known_alarm(self) -> Option<KnownAlarm> {
+        self.known_alarms().first().copied()
+    }
+
+    /// Judges a guard that has fired.
+    ///
+    /// # Errors
+    /// If the run `contains` nothing that excuses it.
+    pub fn judge(self, contains: impl Fn(Circumstance) -> bool) -> Result<Excuse, FalseAlarm> {
+        if self.faults().iter().copied().any(&contains) {
+            return Ok(Excuse::Fault);
+        }
+
+        let known = self.known_alarm().filter(|known| contains(known.circumstance));
+        known.map(Excuse::Known).ok_or(FalseAlarm(self))
+    }
+}
+
+impl Circumstance {
+    /// What a write that has failed after it `waited` means for its own refusal, and for those of later writes.
+    ///
+    /// A server sheds a command after two fifths of its timeout at the earliest. The rest of the margin is for the clocks of
+    /// a follower and its leader.
+    #[must_use]
+    pub fn of_failed_write(waited: Duration, timeout: Duration) -> (Option<Self>, Option<Self>) {
+        let own = (waited >= timeout * 3 / 10).then_some(Self::Delay);
+        let later = (waited >= Duration::from_millis(800)).then_some(Self::ExpiredWrite);
+
+        (own, later)
+    }
+}
+
+impl fmt::Display for FalseAlarm {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "the guard {:?} has fired in a run without any of {:?}", self.0, self.0.faults())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_its_own_fault_excuses_a_guard() {
+        let judge = |present| Guard::CloneRejection.judge(|circumstance| circumstance == present);
+
+        assert_eq!(judge(Circumstance::Clone), Ok(Excuse::Fault));
+        assert!(matches!(judge(Circumstance::Restart), Ok(Excuse::Known(_))));
+        assert_eq!(judge(Circumstance::CorruptDisk), Err(FalseAlarm(Guard::CloneRejection)));
+    }
+}

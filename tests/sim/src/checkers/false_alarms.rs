@@ -1,0 +1,97 @@
+//! No false alarm: a guard fires only in a run that contains its fault.
+//!
+//! [`raft_node::testing::guards`] has the table. This notes what has happened to each machine, and looks the guard up.
+
+use std::collections::BTreeSet;
+use std::fmt::Display;
+
+use raft_node::testing::guards::{Circumstance, Excuse, Guard};
+use redis_engine::Cause;
+
+use super::Violation;
+use crate::coverage::Coverage;
+
+const PROPERTY: &str = "No false alarm";
+
+/// What the run contains so far, by machine.
+#[derive(Debug)]
+pub(crate) struct FalseAlarms(Vec<BTreeSet<Circumstance>>);
+
+impl FalseAlarms {
+    pub(crate) fn new(machines: usize) -> Self {
+        Self(vec![BTreeSet::new(); machines])
+    }
+
+    pub(crate) fn note(&mut self, node: usize, circumstance: Circumstance) {
+        self.0.get_mut(node).expect("a machine of this run").insert(circumstance);
+    }
+
+    pub(crate) fn note_everywhere(&mut self, circumstance: Circumstance) {
+        self.0.iter_mut().for_each(|machine| _ = machine.insert(circumstance));
+    }
+
+    /// Notes that nothing is left of a circumstance, so that it excuses no later guard.
+    pub(crate) fn end(&mut self, node: usize, circumstance: Circumstance) {
+        self.0.get_mut(node).expect("a machine of this run").remove(&circumstance);
+    }
+
+    pub(crate) fn end_everywhere(&mut self, circumstance: Circumstance) {
+        self.0.iter_mut().for_each(|machine| _ = machine.remove(&circumstance));
+    }
+
+    pub(crate) fn has_noted(&self, node: usize, circumstance: Circumstance) -> bool {
+        self.0.get(node).is_some_and(|machine| machine.contains(&circumstance))
+    }
+}
+
+/// Judges a guard that has fired at `node`, and has shown that by `sign`.
+pub(crate) fn judge(
+    node: usize,
+    guard: Guard,
+    sign: &dyn Display,
+    contains: impl Fn(Circumstance) -> bool,
+    coverage: &mut Coverage,
+) -> Result<(), Violation> {
+    match guard.judge(contains) {
+        Ok(Excuse::Fault) => {}
+        Ok(Excuse::Known(_)) => coverage.count_known_alarm(guard),
+        Err(false_alarm) => return Err(Violation::new(PROPERTY, format!("{false_alarm}; n{}: {sign}", node + 1))),
+    }
+    Ok(())
+}
+
+/// The guard that has closed a Redis client's connection.
+pub(crate) const fn guard_of_closure(cause: Cause) -> Guard {
+    match cause {
+        Cause::Stalled
+        | Cause::ProtocolError
+        | Cause::Http
+        | Cause::Killed
+        | Cause::Revoked
+        | Cause::SlowSubscriber
+        | Cause::RequestMemory => Guard::Expulsion,
+        Cause::MissedMessage
+        | Cause::RelayLost
+        | Cause::LostReply
+        | Cause::UnknownOutcome
+        | Cause::Stopping
+        | Cause::LeaderChanged
+        | Cause::EpochEnded
+        | Cause::NoLeader => Guard::Interruption,
+        Cause::Refused => Guard::Shedding,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_overeager_guard_is_planted_for_each_kind() {
+        let catalogue = include_str!("../../mutants.toml");
+
+        for guard in Guard::ALL {
+            assert!(catalogue.contains(&format!("fault = \"guard {guard:?}\"")), "mutants.toml lacks {guard:?}");
+        }
+    }
+}

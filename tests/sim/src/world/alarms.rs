@@ -1,0 +1,95 @@
+//! Where the guards of the servers show, and are given to the property *No false alarm*.
+
+use std::fmt::Display;
+
+use kv_store::Refusal;
+use kv_store::api::{RequestErrorKind, ResponseBody};
+use raft_core::{Instant, NodeId};
+use raft_net::{Frame, FrameKind, HandshakeRefusal};
+use raft_node::ConnectionId;
+use raft_node::testing::guards::{Circumstance, Guard};
+
+use super::World;
+use crate::checkers::answers::{self, Answered};
+use crate::checkers::false_alarms;
+use crate::checkers::identity::Rejection;
+use crate::scenario::LATEST_LEVEL;
+
+impl World {
+    /// Notes what a run contains from its beginning.
+    pub(super) fn note_setup(&mut self) {
+        let scenario = &self.scenario;
+        let alarms = &mut self.checkers.alarms;
+
+        if scenario.settings.has_small_limits() {
+            alarms.note_everywhere(Circumstance::Overload);
+        }
+        if scenario.settings.supported_levels.iter().any(|level| *level < LATEST_LEVEL) {
+            alarms.note_everywhere(Circumstance::OldProgram);
+        }
+        for node in scenario.nodes..scenario.machines() {
+            alarms.note(node, Circumstance::Stranger);
+        }
+    }
+
+    /// Judges a guard by all that has happened to its machine.
+    pub(super) fn judge_guard(&mut self, node: usize, guard: Guard, sign: &dyn Display) {
+        self.judge_guard_with(node, guard, sign, None);
+    }
+
+    /// The same, and by a circumstance of this moment.
+    pub(super) fn judge_guard_with(
+        &mut self,
+        node: usize,
+        guard: Guard,
+        sign: &dyn Display,
+        present: Option<Circumstance>,
+    ) {
+        let contains =
+            |circumstance| present == Some(circumstance) || self.checkers.alarms.has_noted(node, circumstance);
+
+        let verdict = false_alarms::judge(node, guard, sign, contains, &mut self.coverage);
+        self.require(verdict);
+    }
+
+    /// Judges a rejected handshake by the two servers as they are now, whatever has happened earlier.
+    pub(super) fn judge_rejection(&mut self, from: usize, to: usize, wanted: NodeId, refusal: &HandshakeRefusal) {
+        let machine = |node| self.nodes.get(node).expect("a server of this run");
+        let rejection = Rejection { nodes: &self.nodes, from: machine(from), to: machine(to), wanted, refusal };
+        let contains = |circumstance| rejection.has(circumstance);
+
+        let verdict = false_alarms::judge(to, Guard::of_rejection(refusal), refusal, contains, &mut self.coverage);
+        self.require(verdict);
+    }
+
+    /// Checks a frame that a server sends to a client, at `now` by its clock.
+    pub(super) fn judge_response(&mut self, node: usize, now: Instant, connection: ConnectionId, frame: &Frame) {
+        if frame.kind != FrameKind::Response || self.node(node).is_stray {
+            return;
+        }
+        let Answered { response, waited, timeout } = match self.checkers.answers.answered(node, now, connection, frame)
+        {
+            Ok(answered) => answered,
+            Err(what) => return self.require_property(answers::PROPERTY, Err(what)),
+        };
+
+        let kind = match &response.body {
+            Err(error) => error.kind,
+            Ok(ResponseBody::Written(Err(Refusal::Overloaded { .. }))) => RequestErrorKind::Overloaded,
+            Ok(_) => return,
+        };
+        let guard = match kind {
+            RequestErrorKind::Overloaded => Some(Guard::Shedding),
+            RequestErrorKind::NoSpace => Some(Guard::SpaceRefusal),
+            _ => None,
+        };
+
+        let (own, later) = Circumstance::of_failed_write(waited, timeout);
+        if let Some(guard) = guard {
+            self.judge_guard_with(node, guard, &format_args!("{kind:?} after {waited:?} of {timeout:?}"), own);
+        }
+        if let Some(later) = later {
+            self.checkers.alarms.note_everywhere(later);
+        }
+    }
+}
