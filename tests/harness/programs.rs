@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::OnceLock;
 
-use raftd_local::cargo::{Built, build_as_tested, workspace_root};
+use raftd_local::cargo::{Built, build_as_tested, optimised_build, workspace_root};
 use tempfile::TempDir;
 
 /// The variable that names a directory with other programs of this tree, such as those of the packages.
@@ -20,7 +20,8 @@ pub struct Programs {
     pub raftctl: PathBuf,
 }
 
-/// The programs of this tree, built by cargo on the first call in the profile of the tests, unless `TESTED_PROGRAMS` is set.
+/// The programs of this tree, built by cargo on the first call unless `TESTED_PROGRAMS` is set. The slow tests get optimised
+/// ones with S3, and all others share the build of `cargo xtask cluster`.
 ///
 /// # Panics
 /// If the build fails, or that directory lacks a program.
@@ -30,6 +31,7 @@ pub fn programs() -> &'static Programs {
         let names = ["raftd", "raftctl"];
         let built = match std::env::var_os(TESTED_PROGRAMS) {
             Some(directory) => Built::in_directory(&workspace_root().join(directory), &names),
+            None if cfg!(feature = "slow") => raftd_local::cargo::build(&mut optimised_build(&names)),
             None => build_as_tested("--bin", &names),
         };
         let built = built.expect("the programs under test exist");
@@ -38,7 +40,7 @@ pub fn programs() -> &'static Programs {
     })
 }
 
-/// The program that `cargo xtask` runs, built as [`programs`] are. `cargo test` has not compiled it, so only slow tests use it.
+/// The program that `cargo xtask` runs, in the profile of the tests. `cargo test` has not compiled it, so only slow tests use it.
 ///
 /// # Panics
 /// If the build fails.
@@ -50,7 +52,7 @@ pub fn xtask() -> &'static Path {
     })
 }
 
-/// An example of a crate, built as [`programs`] are.
+/// An example of a crate, in the profile of the tests.
 ///
 /// # Panics
 /// If the build fails.

@@ -6,8 +6,16 @@ use raftd_local::cargo::workspace_root;
 use raftd_tests::workspace::{Package, built_with, packages, sources};
 
 /// Packages that may depend on every other.
-const TESTS: &[&str] =
-    &["raftd-tests", "raftd-sim", "raftd-model", "raftd-differential", "raftd-fuzz", "raftd-load", "raftd-redis-tests"];
+const TESTS: &[&str] = &[
+    "raftd-tests",
+    "raftd-sim",
+    "raftd-model",
+    "raftd-differential",
+    "raftd-fuzz",
+    "raftd-load",
+    "raftd-redis-tests",
+    "raftd-costs",
+];
 
 /// The allowed dependencies between packages.
 const ALLOWED: &[(&str, &[&str])] = &[

@@ -94,7 +94,7 @@ fn fuzz(target: &str, minutes: u64) -> Result<bool> {
     let status = command.status().context("cannot run rustup")?;
     if !status.success() {
         eprintln!("{target} failed; the input is in {}", found.display());
-        eprintln!("add it to tests/fuzz/corpus/{target}, and `cargo test-slow` runs it");
+        eprintln!("add it to tests/fuzz/corpus/{target}, and `cargo test -p raftd-fuzz` runs it");
     }
     Ok(status.success())
 }

@@ -5,6 +5,7 @@
 mod bench;
 mod ci;
 mod cluster;
+mod costs;
 mod fuzz;
 mod mutants;
 mod node;
@@ -35,8 +36,10 @@ struct Arguments {
 enum Task {
     /// Start and control a cluster of real servers on this machine [default subcommand: up]
     Cluster(cluster::Arguments),
-    /// Run the gate: formatting, lints, documentation, tests, simulations
+    /// Run a tier of the gate: quick, full or long
     Ci(ci::Arguments),
+    /// Count the instructions of the servers' main paths, and compare them with tests/costs/counts.txt; needs valgrind
+    Costs(costs::Arguments),
     /// Simulate whole clusters under faults; `--mutants` checks that it finds known bugs
     Sim(sim::Arguments),
     /// Check every order of events in three servers, within bounds
@@ -70,6 +73,7 @@ fn main() -> ExitCode {
     let outcome = match Arguments::parse().task {
         Task::Cluster(arguments) => cluster::run(&arguments),
         Task::Ci(arguments) => ci::run(&arguments),
+        Task::Costs(arguments) => costs::run(&arguments),
         Task::Sim(arguments) => sim::run(&arguments),
         Task::Model(arguments) => sim::run_model(&arguments),
         Task::Differential(arguments) => sim::run_differential(&arguments),

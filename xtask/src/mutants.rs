@@ -84,12 +84,16 @@ impl std::fmt::Display for Fate {
     }
 }
 
-/// Runs the mutants with these names, or all, on at most `seeds` seeds each. The exit status is 1 if one survives or cannot be run.
+/// Runs the mutants with these names, or a sample, or all, on at most `seeds` seeds each. The exit status is 1 if one survives or cannot be run.
 ///
 /// # Errors
 /// If the catalogue is invalid, the tree cannot be copied, or the copy fails without a mutant.
-pub(crate) fn run(names: &[String], seeds: u64, markdown: bool) -> Result<ExitCode> {
-    let mutants = chosen(read_catalogue()?, names)?;
+pub(crate) fn run(names: &[String], sample_size: Option<u16>, seeds: u64, markdown: bool) -> Result<ExitCode> {
+    let mut mutants = chosen(read_catalogue()?, names)?;
+    if let Some(size) = sample_size {
+        mutants = sample(mutants, size.into(), commit_count()?);
+    }
+
     let copy = TreeCopy::update(&target_directory()?.join("mutants"))?;
     eprintln!("control: no mutant, {CONTROL_SEEDS} seeds");
     let control = copy.run(CONTROL_SEEDS)?;
@@ -136,6 +140,17 @@ fn chosen(mutants: Vec<Mutant>, names: &[String]) -> Result<Vec<Mutant>> {
         }
     }
     Ok(mutants.into_iter().filter(|mutant| names.is_empty() || names.contains(&mutant.name)).collect())
+}
+
+/// At most `size` items at even distances. Consecutive values of `turn` go through all.
+fn sample<T>(all: Vec<T>, size: usize, turn: usize) -> Vec<T> {
+    let distance = all.len().div_ceil(size).max(1);
+    all.into_iter().skip(turn % distance).step_by(distance).collect()
+}
+
+fn commit_count() -> Result<usize> {
+    let counted = output_of(Command::new("git").current_dir(workspace_root()).args(["rev-list", "--count", "HEAD"]))?;
+    String::from_utf8_lossy(&counted.stdout).trim().parse().context("a sample of mutants needs a git checkout")
 }
 
 impl Mutant {
@@ -188,11 +203,8 @@ impl TreeCopy {
     /// Builds and runs a test.
     fn test(&self, test: &NamedTest) -> Result<Fate> {
         let NamedTest { package, name } = test;
-        // `--tests` leaves out the targets that have `test = false`, even beside `--test`.
-        let has_integration_tests = self.tree.join("crates").join(package).join("tests").is_dir();
-        let targets = if has_integration_tests { ["--lib", "--test=*"] } else { ["--tests", "--bins"] };
-        let arguments = [&["test", "--quiet", "--profile=slow", "-p", package][..], &targets].concat();
-        let built = output_of(self.cargo().args(&arguments).arg("--no-run"))?;
+        let arguments = ["test", "--quiet", "--profile=slow", "-p", package, "--tests"];
+        let built = output_of(self.cargo().args(arguments).arg("--no-run"))?;
         if !built.status.success() {
             return Ok(Fate::Broken(format!("it does not build: {}", first_error(&built))));
         }
@@ -309,6 +321,12 @@ mod tests {
         let one = || parse(ONE).unwrap();
         assert_eq!(chosen(one(), &[]).unwrap().len(), 1);
         assert!(chosen(one(), &["b".to_owned()]).is_err_and(|error| error.to_string().contains("the mutants are a")));
+    }
+
+    #[test]
+    fn samples_take_turns() {
+        let samples = [0, 1, 2, 3].map(|turn| sample((0..7).collect(), 3, turn));
+        assert_eq!(samples, [vec![0, 3, 6], vec![1, 4], vec![2, 5], vec![0, 3, 6]]);
     }
 
     #[test]

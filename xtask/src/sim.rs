@@ -1,4 +1,4 @@
-//! `cargo xtask sim`, `model`, `differential` and `disks`: build a test program in its profile and run it with the given arguments.
+//! `cargo xtask sim`, `model`, `differential` and `disks`: build a test program and run it with the given arguments.
 //! `sim --mutants` shows that the simulator finds bugs.
 
 use std::process::ExitCode;
@@ -7,7 +7,7 @@ use anyhow::Result;
 use clap::Parser;
 
 use crate::mutants;
-use crate::program::run_program;
+use crate::program::{run_optimised, run_program};
 
 /// The arguments of a test program, which has its own `--help`.
 #[derive(clap::Args)]
@@ -33,6 +33,9 @@ pub(crate) struct Arguments {
 struct MutantArguments {
     /// The bugs to plant [default: all]
     names: Vec<String>,
+    /// Plant only so many, spread over the catalogue; each commit chooses others
+    #[arg(long, value_name = "N", conflicts_with = "names", value_parser = clap::value_parser!(u16).range(1..))]
+    sample: Option<u16>,
     /// Maximum number of seeds per bug; the run fails if a bug survives them all
     #[arg(long, default_value_t = 20_000)]
     seeds: u64,
@@ -50,9 +53,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     if let Some(("--mutants", names)) = rest.split_first().map(|(first, names)| (first.as_str(), names)) {
         let program = "cargo xtask sim --mutants".to_owned();
         let chosen = MutantArguments::parse_from(std::iter::once(&program).chain(names));
-        return mutants::run(&chosen.names, chosen.seeds, chosen.markdown);
+        return mutants::run(&chosen.names, chosen.sample, chosen.seeds, chosen.markdown);
     }
-    run_program("sim", "raftd-sim", "sim", rest)
+    run_optimised("sim", rest)
 }
 
 /// Runs the model checker. Exit status: 0 passed, 1 failed, 3 UNKNOWN.
@@ -60,7 +63,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
 /// # Errors
 /// If cargo cannot be run.
 pub(crate) fn run_model(arguments: &Forwarded) -> Result<ExitCode> {
-    run_program("sim", "raftd-model", "model", &arguments.rest)
+    run_optimised("model", &arguments.rest)
 }
 
 /// Runs the comparison with the crate `raft`. Exit status: 0 no difference, 1 a difference.
@@ -68,7 +71,7 @@ pub(crate) fn run_model(arguments: &Forwarded) -> Result<ExitCode> {
 /// # Errors
 /// If cargo cannot be run.
 pub(crate) fn run_differential(arguments: &Forwarded) -> Result<ExitCode> {
-    run_program("sim", "raftd-differential", "differential", &arguments.rest)
+    run_optimised("differential", &arguments.rest)
 }
 
 /// Runs real servers on failing disks. Exit status: 0 nothing lost, 3 not supported by this system.
@@ -76,5 +79,5 @@ pub(crate) fn run_differential(arguments: &Forwarded) -> Result<ExitCode> {
 /// # Errors
 /// If cargo cannot be run.
 pub(crate) fn run_disks(arguments: &Forwarded) -> Result<ExitCode> {
-    run_program("test", "raftd-tests", "disks", &arguments.rest)
+    run_program("disks", &arguments.rest)
 }

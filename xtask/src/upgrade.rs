@@ -47,7 +47,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     for from in releases {
         eprintln!("==> upgrade from {from}");
         let programs = if has_programs(&from) { std::path::absolute(from)? } else { build_release(&resolve(&from)?)? };
-        let code = run_program("test", "raftd-tests", "upgrade", &["run".to_owned(), argument(&programs)?])?;
+        let code = run_program("upgrade", &["run".to_owned(), argument(&programs)?])?;
         if code != ExitCode::SUCCESS {
             return Ok(code);
         }
@@ -65,7 +65,7 @@ fn record(from: &str) -> Result<ExitCode> {
     let programs = build_release(&commit)?;
     let scratch = document(&commit)?;
     let arguments = ["record".to_owned(), argument(&programs)?, name, argument(&scratch.join("build/doc"))?];
-    let code = run_program("test", "raftd-tests", "upgrade", &arguments)?;
+    let code = run_program("upgrade", &arguments)?;
     if code != ExitCode::SUCCESS {
         return Ok(code);
     }
@@ -209,7 +209,7 @@ mod tests {
     #[test]
     fn upgrades_start_from_every_release() {
         let releases = recorded_releases().unwrap();
-        for commit in ["6d72e9b", "ed48b78", "8fe6092", "87efcc7", "aa91de5"] {
+        for commit in ["6d72e9b", "ed48b78", "8fe6092", "87efcc7", "aa91de5", "b4c9c83"] {
             assert!(releases.iter().any(|name| name == commit), "{commit} is not among {releases:?}");
         }
     }

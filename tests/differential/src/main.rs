@@ -13,6 +13,9 @@ mod network;
 mod ours;
 mod script;
 #[cfg(test)]
+#[path = "../../harness/share.rs"]
+mod share;
+#[cfg(test)]
 mod tests;
 mod theirs;
 mod twins;

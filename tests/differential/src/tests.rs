@@ -1,10 +1,10 @@
-//! The scripts that `cargo test-slow` plays.
+//! A share of the scripts.
 
 use crate::script::make_up;
 
 #[test]
 fn both_do_the_same() {
-    for seed in 0..10_000 {
+    for seed in 0..crate::share::share(10_000).into() {
         let (script, outcome) = make_up(seed);
         match outcome {
             Ok(tally) => assert!(tally.leader_changes > 0 && tally.truncations > 0, "seed {seed}: {tally:?}"),

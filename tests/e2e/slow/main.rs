@@ -1,6 +1,6 @@
 //! The end-to-end tests that take long: they write or watch at scale, build packages, mount file systems, or start other servers.
 //!
-//! `cargo test --workspace` leaves them out. `cargo test-slow` runs them, and so does the gate.
+//! `cargo test --workspace` leaves them out. `cargo test-slow` runs them on optimised programs, and so does the gate.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test fails by panicking")]
 
 mod any_size;

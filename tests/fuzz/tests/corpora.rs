@@ -2,6 +2,9 @@
 
 #![allow(clippy::unwrap_used, reason = "a test that fails may panic")]
 
+#[path = "../../harness/share.rs"]
+mod share;
+
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -67,7 +70,7 @@ fn mutations_of_the_corpora() {
     for (target, body) in TARGETS {
         let inputs = inputs(target);
         let mut random = Pcg64::new(1, 1);
-        for number in 0..MUTATIONS {
+        for number in 0..share::share(MUTATIONS) {
             let mut below = |limit: usize| usize::try_from(random.next_u64() % limit.max(1) as u64).unwrap();
             let mut bytes = inputs[below(inputs.len())].1.clone();
             bytes.truncate(MAX_MUTATED_BYTES);

@@ -1,5 +1,9 @@
 //! No input takes memory of its own choosing. A program of its own, because it counts what the whole process has.
 
+#[expect(dead_code, reason = "this test needs only the stride")]
+#[path = "../../harness/share.rs"]
+mod share;
+
 use std::fs;
 use std::path::Path;
 
@@ -22,7 +26,7 @@ fn memory_is_in_proportion_to_the_input() {
         for path in paths.filter(|path| path.file_name().unwrap().to_string_lossy().starts_with("seed-")) {
             let seed = fs::read(&path).unwrap();
             // Each four bytes in turn claim to be the largest size there is.
-            for at in (0..=seed.len().min(1_500)).step_by(3) {
+            for at in (0..=seed.len().min(1_500)).step_by(3 * share::stride()) {
                 let mut bytes = seed.clone();
                 bytes.iter_mut().skip(at).take(4).for_each(|byte| *byte = 0xff);
                 MEMORY.reset_peak_usage();

@@ -20,6 +20,9 @@ mod long_strings;
 mod lua_programs;
 mod ours;
 mod promises;
+#[cfg(test)]
+#[path = "../../harness/share.rs"]
+mod share;
 mod side;
 mod sizes;
 #[cfg(test)]

@@ -10,6 +10,7 @@ use crate::game::{Tally, play};
 use crate::grammar::Grammar;
 use crate::ours::Ours;
 use crate::promises::{forwarded, is_comparable, reads_by_chance};
+use crate::share::share;
 use crate::side::{Event, START_MS, Side};
 use crate::theirs::{PROGRAM, Theirs, check_version};
 use crate::twins::Twins;
@@ -331,7 +332,7 @@ fn statistics(twins: &mut Twins<'_>) -> [Vec<String>; 2] {
 fn random_requests_count_the_hits_misses_and_errors_that_they_count_in_redis() {
     let Some(mut theirs) = redis() else { return };
     let (mut ours, mut differences) = (Ours::default(), Vec::new());
-    for seed in 0..SEEDS / 3 {
+    for seed in 0..share(SEEDS as u32 / 3).into() {
         let (mut twins, random) = (Twins::new(&mut ours, &mut theirs).unwrap(), &mut Random::new(seed));
         let grammar = Grammar::new(random);
         // `Game` compares the replies, and makes the sets equal again after an `SPOP`.

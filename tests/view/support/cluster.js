@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 
 const root = path.resolve(import.meta.dirname, '../../..');
-const programs = path.resolve(root, process.env.CARGO_TARGET_DIR ?? 'target', 'slow');
+const programs = path.resolve(root, process.env.CARGO_TARGET_DIR ?? 'target', 'debug');
 
 /** With the default timeouts, a busy test machine would cause elections all the time. */
 const TIMERS = { RAFTD_ELECTION_TIMEOUT: '400ms..800ms', RAFTD_HEARTBEAT_INTERVAL: '60ms' };
@@ -30,7 +30,7 @@ export class Cluster {
     });
     process.once('exit', () => this.#supervisor.kill());
     this.url = await new Promise((resolve, reject) => {
-      const hint = 'build with `cargo build --profile slow -p xtask -p raftd -p raftctl`';
+      const hint = 'build with `cargo build -p xtask -p raftd -p raftctl`';
       this.#supervisor.once('error', (error) => reject(new Error(`${error.message}; ${hint}`)));
       this.#supervisor.once('exit', (status) => reject(new Error(`the cluster has ended with status ${status}`)));
       createInterface(this.#supervisor.stdout).on('line', (line) => {

@@ -12,11 +12,11 @@ pub(super) struct Skipped {
 }
 
 impl Skipped {
-    /// Sorts `skips` by whether their need is among `unavailable`.
-    pub(super) fn classify(mut skips: Vec<Skip>, unavailable: &[String]) -> Self {
+    /// Sorts `skips` by whether their need may be missing.
+    pub(super) fn classify(mut skips: Vec<Skip>, may_be_missing: impl Fn(&str) -> bool) -> Self {
         skips.sort();
         skips.dedup();
-        let (excused, unexcused) = skips.into_iter().partition(|skip| unavailable.contains(&skip.need));
+        let (excused, unexcused) = skips.into_iter().partition(|skip| may_be_missing(&skip.need));
         Self { excused, unexcused }
     }
 
@@ -31,7 +31,7 @@ impl fmt::Display for Skipped {
             return writeln!(f, "no test was skipped");
         }
         let groups = [
-            ("skipped, because this machine cannot provide what they need:", &self.excused),
+            ("skipped, because this machine lacks what they need:", &self.excused),
             (
                 "FAILED: skipped without an excuse; run the gate as .ci/run, and install there what they need:",
                 &self.unexcused,
@@ -55,8 +55,7 @@ mod tests {
             let skip = Skip { need: (*need).to_owned(), test: format!("with_{need}"), reason: "two\nlines".to_owned() };
             skip.append_to(record.path()).unwrap();
         }
-        let unavailable: Vec<String> = unavailable.iter().map(ToString::to_string).collect();
-        Skipped::classify(Skip::read_all(record.path()).unwrap(), &unavailable)
+        Skipped::classify(Skip::read_all(record.path()).unwrap(), |need| unavailable.contains(&need))
     }
 
     #[test]

@@ -1,92 +1,185 @@
-//! The steps of the gate.
+//! A step of the gate, and the command that it runs.
 
+use std::collections::BTreeSet;
 use std::process::Command;
 
-use anyhow::Result;
-use raftd_local::cargo::{cargo, target_directory, workspace_root};
-use raftd_local::skips::is_installed;
+use anyhow::{Context, Result};
+use raftd_local::cargo::{cargo, optimised_build, target_directory, workspace_root};
+use serde_json::Value;
 
 /// A `rustc` that has the target of the playground. `.ci/run` provides it.
 const WASM_COMPILER: &str = "rustc-wasm";
 
-/// The steps that fail most often come first. Those that leave a core idle run beside the simulator.
-pub(super) const STEPS: &[(&str, Step)] = &[
-    ("format", Step::Cargo("fmt --all --check")),
-    ("lints", Step::Cargo("clippy --workspace --all-targets --features raftd/s3,porcupine -- -D warnings")),
-    ("docs", Step::Cargo("doc --workspace --no-deps --features raftd/s3")),
-    (
-        "lints without redis, of the portable forms",
-        Step::Cargo("clippy --no-default-features --features portable -- -D warnings"),
-    ),
-    // In the workspace, the server's crates enable these features for all others.
-    ("lints without peer and settings", Step::Cargo("clippy -p raft-net -p raftd-syntax -- -D warnings")),
-    ("lints of raft-net with peer", Step::Cargo("clippy -p raft-net --features peer -- -D warnings")),
-    ("build of the simulator", Step::Cargo("build --profile sim -p raftd-sim -p raftd-model --bin sim --bin model")),
-    // Shares of `cargo xtask sim` and `cargo xtask model`.
-    ("simulator", Step::Background("sim", "--seeds 1500 --twice 50 --quiet")),
-    ("model checker", Step::Background("model", "--states 400000")),
-    ("tools for the page", Step::Npm("ci --no-audit --no-fund")),
-    ("lints and types of the page", Step::Npm("run check")),
-    ("tests", Step::Cargo("test --workspace")),
-    ("slow tests", Step::Cargo("test-slow")),
-    ("build of the playground", Step::Playground),
-    ("tests of the page", Step::Npm("test")),
-];
+#[derive(Clone, Copy)]
+pub(super) struct Step {
+    pub(super) name: &'static str,
+    action: Action,
+    /// Assignments of environment variables, separated by spaces.
+    variables: &'static str,
+    /// The program without which it is skipped.
+    pub(super) need: Option<&'static str>,
+    /// The exit status with which it says that this machine cannot run it.
+    pub(super) skip_status: Option<i32>,
+    /// Whether it runs beside the next steps at the lowest priority, and so takes the time in which tests wait for their servers.
+    pub(super) is_background: bool,
+    /// The step in the background that must have ended before this one.
+    pub(super) after: Option<&'static str>,
+}
 
-/// The program of a step, with its arguments.
-pub(super) enum Step {
+#[derive(Clone, Copy)]
+pub(super) enum Action {
     Cargo(&'static str),
-    /// A program that an earlier step has built. It runs beside the next steps at the lowest priority, and so takes the time in which
-    /// tests wait for their servers.
-    Background(&'static str, &'static str),
-    /// In the folder of the live view's tests. Skipped without npm, which nothing else needs.
+    /// The tests of `cargo test --workspace` without the examples in the documentation, and without this test program.
+    TestsExcept(&'static str),
+    /// Builds these programs.
+    Optimise(&'static [&'static str]),
+    /// Runs one of them.
+    Optimised(&'static str, &'static str),
+    /// A task of this program.
+    Xtask(&'static str),
+    /// A script of the repository.
+    Script(&'static str),
+    /// In the folder of the pages' tests.
     Npm(&'static str),
-    /// Builds the playground for the tests of the page. Without [`WASM_COMPILER`], they take the committed file.
-    Playground,
+    /// Builds the playground, in place of the committed file.
+    BuildPlayground,
+    /// Runs these tests of the pages on that build.
+    TestPlayground(&'static str),
 }
 
 impl Step {
-    /// The program without which the step is skipped, if it is not installed.
-    pub(super) fn missing_program(&self) -> Option<&'static str> {
-        let program = match self {
-            Self::Npm(_) => "npm",
-            Self::Playground => WASM_COMPILER,
-            Self::Cargo(_) | Self::Background(..) => return None,
+    pub(super) const fn new(name: &'static str, action: Action) -> Self {
+        let need = match action {
+            Action::Npm(_) => Some("npm"),
+            Action::BuildPlayground | Action::TestPlayground(_) => Some(WASM_COMPILER),
+            Action::Cargo(_)
+            | Action::TestsExcept(_)
+            | Action::Optimise(_)
+            | Action::Optimised(..)
+            | Action::Xtask(_)
+            | Action::Script(_) => None,
         };
-        (!is_installed(program)).then_some(program)
+        Self { name, action, variables: "", need, skip_status: None, is_background: false, after: None }
+    }
+
+    pub(super) const fn with(self, variables: &'static str) -> Self {
+        Self { variables, ..self }
+    }
+
+    pub(super) const fn needing(self, program: &'static str) -> Self {
+        Self { need: Some(program), ..self }
+    }
+
+    pub(super) const fn skipped_at(self, status: i32) -> Self {
+        Self { skip_status: Some(status), ..self }
+    }
+
+    pub(super) const fn in_background(self) -> Self {
+        Self { is_background: true, ..self }
+    }
+
+    pub(super) const fn after(self, step: &'static str) -> Self {
+        Self { after: Some(step), ..self }
     }
 
     pub(super) fn command(&self) -> Result<Command> {
-        let playground = target_directory()?.join("playground.html");
-        let (mut command, arguments) = match self {
-            Self::Cargo(arguments) => {
-                let mut command = cargo();
-                command.env("RUSTDOCFLAGS", "-D warnings");
-                (command, arguments)
+        let mut command = self.action.command()?;
+        if self.is_background {
+            command = at_lowest_priority(&command);
+        }
+
+        command.envs(self.variables.split_whitespace().filter_map(|assignment| assignment.split_once('=')));
+        Ok(command)
+    }
+
+    /// The command as one would type it.
+    pub(super) fn line(&self, command: &Command) -> String {
+        let words = std::iter::once(command.get_program()).chain(command.get_args());
+        let words: Vec<_> = words.map(|word| word.to_string_lossy()).collect();
+
+        format!("{} {}", self.variables, words.join(" ")).trim().to_owned()
+    }
+}
+
+impl Action {
+    fn command(self) -> Result<Command> {
+        let target = target_directory()?;
+        let playground = target.join("playground.html");
+
+        let mut command = match self {
+            Self::Cargo(_) | Self::TestsExcept(_) => cargo(),
+            Self::Optimise(programs) => optimised_build(programs),
+            Self::Optimised(program, _) => Command::new(target.join("sim").join(program)),
+            Self::Xtask(_) | Self::BuildPlayground => Command::new(this_program()?),
+            Self::Script(path) => Command::new(workspace_root().join(path)),
+            Self::Npm(_) => Command::new("npm"),
+            Self::TestPlayground(_) => Command::new("node"),
+        };
+
+        let pages = workspace_root().join("tests/view");
+        match self {
+            Self::Cargo(words) | Self::Optimised(_, words) | Self::Xtask(words) => {
+                command.args(words.split_whitespace())
             }
-            Self::Background(program, arguments) => {
-                let program = target_directory()?.join("sim").join(program);
-                let mut command = Command::new("nice");
-                command.args(["-n", "19"]).arg(program);
-                // Each run would otherwise get its memory from the kernel again.
-                command.env("MIMALLOC_PURGE_DELAY", "-1");
-                (command, arguments)
-            }
-            Self::Npm(arguments) => {
-                let mut command = Command::new("npm");
-                command.current_dir(workspace_root().join("tests/view"));
-                if Self::Playground.missing_program().is_none() {
-                    command.env("PLAYGROUND", playground);
-                }
-                (command, arguments)
-            }
-            Self::Playground => {
-                let mut command = cargo();
-                command.args(["xtask", "playground", "--rustc", WASM_COMPILER, "--output"]).arg(playground);
-                return Ok(command);
+            Self::TestsExcept(program) => command.args(tests_except(program)?),
+            Self::Optimise(_) | Self::Script(_) => &mut command,
+            Self::Npm(words) => command.current_dir(pages).args(words.split_whitespace()),
+            Self::BuildPlayground => command.args(["playground", "--rustc", WASM_COMPILER, "--output"]).arg(playground),
+            Self::TestPlayground(files) => {
+                command.current_dir(pages).env("PLAYGROUND", playground);
+                command.args(["--test", "--test-concurrency=1"]).args(files.split_whitespace())
             }
         };
-        command.args(arguments.split(' '));
         Ok(command)
+    }
+}
+
+/// Cargo replaces the file of this program when a test builds it, and the kernel then reports the old one as deleted.
+fn this_program() -> Result<std::path::PathBuf> {
+    Ok(target_directory()?.join("debug/xtask"))
+}
+
+fn at_lowest_priority(command: &Command) -> Command {
+    let mut nice = Command::new("nice");
+    nice.args(["-n", "19"]).arg(command.get_program()).args(command.get_args());
+    nice.current_dir(workspace_root());
+
+    for (name, value) in command.get_envs() {
+        match value {
+            Some(value) => nice.env(name, value),
+            None => nice.env_remove(name),
+        };
+    }
+    nice
+}
+
+/// Cargo can leave out a package, but that changes the features of the others and compiles them again. So this names the rest.
+fn tests_except(program: &str) -> Result<Vec<String>> {
+    let metadata =
+        cargo().args(["metadata", "--no-deps", "--format-version=1"]).output().context("cannot run cargo")?;
+    let metadata: Value = serde_json::from_slice(&metadata.stdout).context("cargo cannot read the workspace")?;
+
+    let list = |value: &Value, field| value.get(field).and_then(Value::as_array).cloned().unwrap_or_default();
+    let targets = list(&metadata, "packages").into_iter().flat_map(|package| list(&package, "targets"));
+    let is_plain_test =
+        |target: &Value| list(target, "kind") == ["test"] && list(target, "required-features").is_empty();
+
+    let tests = targets.filter(is_plain_test).filter_map(|target| Some(target.get("name")?.as_str()?.to_owned()));
+    let tests: BTreeSet<String> = tests.filter(|name| name != program).map(|name| format!("--test={name}")).collect();
+
+    Ok(["test", "--workspace", "--lib", "--bins"].map(str::to_owned).into_iter().chain(tests).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_named_test_program_is_left_out() {
+        let words = tests_except("e2e").unwrap();
+        let has = |name| words.contains(&format!("--test={name}"));
+
+        assert!(has("it") && has("executor") && has("repo"), "{words:?}");
+        assert!(!has("e2e") && !has("slow"), "{words:?}");
     }
 }

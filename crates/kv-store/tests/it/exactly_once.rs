@@ -161,7 +161,7 @@ impl Model {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(1_000))]
+    #![proptest_config(ProptestConfig::with_cases(crate::share::share(1_000)))]
 
     #[test]
     fn sessions_do_what_perfect_memory_does(tries in tries(), raised_at in any::<prop::sample::Index>()) {

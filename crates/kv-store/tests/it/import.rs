@@ -140,7 +140,7 @@ fn step() -> impl Strategy<Value = Step> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: prop::test_runner::RngSeed::Fixed(40), ..ProptestConfig::with_cases(256) })]
+    #![proptest_config(ProptestConfig { rng_seed: prop::test_runner::RngSeed::Fixed(40), ..ProptestConfig::with_cases(crate::share::share(256)) })]
 
     /// A jump renumbers the changes that wait to be swept, also while a snapshot holds them.
     #[test]

@@ -25,6 +25,8 @@ mod ops_limits;
 mod ops_model;
 mod ops_twin;
 mod sessions;
+#[path = "../../../../tests/harness/share.rs"]
+mod share;
 mod slices;
 mod snapshot;
 mod snapshot_corruption;

@@ -96,7 +96,7 @@ fn play(steps: &[Step]) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(500))]
+    #![proptest_config(ProptestConfig::with_cases(crate::share::share(500)))]
 
     #[test]
     fn the_store_does_what_its_twin_does(steps in vec(step(), 1..60)) {

@@ -146,7 +146,7 @@ fn play(steps: &[(Step, usize)], watched: &Keys) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(400))]
+    #![proptest_config(ProptestConfig::with_cases(crate::share::share(400)))]
 
     #[test]
     fn neither_slices_nor_outlines_change_a_result(steps in vec((step(), 1..4_usize), 1..50), watched in keys()) {

@@ -90,7 +90,7 @@ fn long_chain_of_versions_is_split_into_pieces() {
     const SMALLEST_BYTES: usize = 29 + 4;
     let mut shop = Shop::new();
     shop.set("a", "").unwrap();
-    let versions = 10_000;
+    let versions = crate::share::share(10_000) as usize;
     for number in 0..versions {
         shop.set("k", &format!("{number:04}")).unwrap();
     }

@@ -58,7 +58,7 @@ fn assert_same_reads(store: &KvStore, twin: &KvStore) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(1_000))]
+    #![proptest_config(ProptestConfig::with_cases(crate::share::share(1_000)))]
 
     #[test]
     fn a_snapshot_is_the_store_of_the_moment_it_began(

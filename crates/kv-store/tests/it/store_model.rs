@@ -360,7 +360,7 @@ fn read_pages(prefix: &str, limit: u32, read: impl Fn(Query) -> Answer) -> Vec<I
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(256))]
+    #![proptest_config(ProptestConfig::with_cases(crate::share::share(256)))]
 
     #[test]
     fn the_store_does_what_a_list_of_maps_does(

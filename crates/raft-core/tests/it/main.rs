@@ -25,6 +25,7 @@ mod safety;
 mod script;
 mod script_words;
 mod scripts;
+#[path = "../../../../tests/harness/share.rs"]
 mod share;
 mod snapshot;
 mod tables;

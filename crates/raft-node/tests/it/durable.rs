@@ -23,12 +23,14 @@ fn random_faults_never_part_the_state_from_the_log() {
         Durable::new(ledger)
     };
     // `DURABLE_SEEDS=5000` makes it a long run.
-    let seeds: u64 = std::env::var("DURABLE_SEEDS").map_or(16, |seeds| seeds.parse().unwrap());
+    let seeds: u64 =
+        std::env::var("DURABLE_SEEDS").map_or(2 * u64::from(crate::share::share(8)), |seeds| seeds.parse().unwrap());
     let without = testing::check(0..seeds / 2, Ledger::sound, command).unwrap();
     let with = testing::check(seeds / 2..seeds, with_hashes, command).unwrap();
     for coverage in [without, with] {
         assert!(coverage.commands > 20 * seeds && coverage.crashes > 5 * seeds, "{coverage:?}");
-        assert!(coverage.snapshots_installed > seeds / 2, "{coverage:?}");
+        // A single seed need not reach the average of many.
+        assert!(coverage.snapshots_installed > if seeds > 2 { seeds / 2 } else { 0 }, "{coverage:?}");
     }
 }
 
@@ -57,7 +59,7 @@ fn catching_up(seed: u64, steps: usize) -> (Cluster<Durable<Ledger>>, NodeId, bo
 #[test]
 fn the_power_can_fail_after_every_step() {
     let last = (0..1_000).step_by(10).find(|steps| catching_up(0, *steps).2).expect("the follower catches up");
-    for steps in 0..last + 20 {
+    for steps in (0..last + 20).step_by(crate::share::stride()) {
         for is_everywhere in [false, true] {
             let (mut cluster, follower, _) = catching_up(0, steps);
             let nodes = if is_everywhere { cluster.nodes() } else { vec![follower] };

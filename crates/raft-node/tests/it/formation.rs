@@ -108,7 +108,7 @@ fn assert_tolerated_at_every_step(disturb: &dyn Fn(&mut Cluster)) {
             break;
         }
         assert_serves(&mut cluster);
-        at += 1;
+        at += crate::share::stride();
     }
     assert!(at > 30, "a formation and an election have more steps than {at}");
 }

@@ -123,7 +123,8 @@ fn the_snapshot_of_a_leader_waits_for_the_app_that_it_takes_over_from() {
 #[test]
 fn the_test_cluster_rebuilds_indexes_too() {
     let new_command = |random| Typed::<Indexed>::encode(&(random % 50)).unwrap();
-    raft_node::testing::check(0..4, |_| Typed::new(Indexed::default()), new_command).unwrap();
+    raft_node::testing::check(0..crate::share::share(4).into(), |_| Typed::new(Indexed::default()), new_command)
+        .unwrap();
 }
 
 /// Its encoding waits until the sender is dropped.

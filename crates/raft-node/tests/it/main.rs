@@ -64,6 +64,8 @@ mod router;
 mod service_life;
 mod serving;
 mod shapes;
+#[path = "../../../../tests/harness/share.rs"]
+mod share;
 mod slow_links;
 mod slow_machines;
 mod snapshot_ahead;

@@ -15,6 +15,7 @@ use rand_pcg::Pcg64Mcg;
 
 use crate::cluster::{Cluster, Outcome, Request, Step, WithLists, n};
 use crate::machine::length_in;
+use crate::share::share;
 
 /// A run: the cluster, its random choices, and what its clients know.
 struct Run {
@@ -273,7 +274,8 @@ fn result_of(run: &Run) -> RunResult {
 #[test]
 fn acknowledged_commands_survive_random_faults() {
     const THREADS: usize = 4;
-    let seeds = 400;
+    const ALL_SEEDS: u32 = 400;
+    let seeds = share(ALL_SEEDS) as usize;
     let run_seed = |seed: usize| {
         std::panic::catch_unwind(|| result_of(&play(seed as u64))).unwrap_or_else(|cause| {
             eprintln!("seed {seed} failed");
@@ -294,7 +296,8 @@ fn acknowledged_commands_survive_random_faults() {
     }
     assert!(total.acknowledged > seeds * 10, "the runs do something: {total:?}");
     // A few seeds need not reach the average of all.
-    assert!(total.snapshots_taken > seeds && total.snapshots_installed > seeds / 10, "{total:?}");
+    let least_installed = if seeds == ALL_SEEDS as usize { seeds / 10 } else { 0 };
+    assert!(total.snapshots_taken > seeds && total.snapshots_installed > least_installed, "{total:?}");
 }
 
 #[test]

@@ -139,9 +139,11 @@ fn sound_machines_pass_and_a_seed_repeats_its_run() {
         let new_command = |random: u64| Typed::<Counts>::encode(&(random as u8 % 20)).unwrap();
         testing::check(seeds, |_| Typed::new(Counts::default()), new_command).unwrap()
     };
-    assert_eq!(typed(0..2), typed(0..2));
-    assert_ne!(typed(0..1), typed(1..2));
-    let coverage = testing::check(0..4, |_: &Host| List::default(), command).unwrap();
+    let first = typed(0..1);
+    assert_eq!(first, typed(0..1));
+    assert_ne!(first, typed(1..2));
+
+    let coverage = testing::check(0..crate::share::share(4).into(), |_: &Host| List::default(), command).unwrap();
     assert!(coverage.snapshots_installed > 0, "{coverage:?}");
 }
 

@@ -328,7 +328,7 @@ impl World {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(2_000) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(crate::share::share(2_000)) })]
 
     #[test]
     fn recovery_returns_exactly_what_was_acknowledged(steps in steps(), random in any::<u64>()) {

@@ -7,12 +7,13 @@ use crate::helpers::{
     FIRST_SEGMENT, SECOND_SEGMENT, SECTOR, append, check_accepts_entries, corruption, node, options,
     raise_feature_level, recover, reopen, sized, three_batches,
 };
+use crate::share::stride;
 
 #[test]
 fn any_corrupt_byte_of_the_log_is_found() {
     let log = three_batches();
     let end = log.bounds[3];
-    for at in 0..log.image.len() {
+    for at in (0..log.image.len()).step_by(stride()) {
         let mut image = log.image.clone();
         image[at] ^= 1 << (at % 8);
         let disk = log.with_image(&image);
@@ -43,7 +44,7 @@ fn corrupt_bytes_of_a_log_in_blocks_are_found() {
     let image = disk.contents(SECOND_SEGMENT).unwrap();
     // The header, and batches of one, two and one blocks.
     let end = 5 * BLOCK;
-    for at in (0..image.len()).step_by(13) {
+    for at in (0..image.len()).step_by(13 * stride()) {
         let corrupted = disk.copy();
         let mut image = image.clone();
         image[at] ^= 1 << (at % 8);
@@ -63,7 +64,7 @@ fn any_corrupt_byte_of_the_hard_state_is_found() {
     let log = three_batches();
     let clean = log.disk.contents("hard-state").unwrap();
     let expected = recover(&log.disk.copy()).unwrap();
-    for at in 0..clean.len() {
+    for at in (0..clean.len()).step_by(stride()) {
         let disk = log.disk.copy();
         let mut bytes = clean.clone();
         bytes[at] ^= 1 << (at % 8);
@@ -94,7 +95,7 @@ fn any_corrupt_byte_of_identity_and_formation_is_found() {
             bytes[at] ^= 1 << (at % 8);
             bytes
         });
-        for bytes in flipped.chain((0..clean.len()).map(|size| clean[..size].to_vec())) {
+        for bytes in flipped.chain((0..clean.len()).map(|size| clean[..size].to_vec())).step_by(stride()) {
             for corrupted in [name, &copy] {
                 let disk = log.disk.copy();
                 disk.set_contents(corrupted, bytes.clone());

@@ -308,7 +308,7 @@ impl World {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(256) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(crate::share::share(256)) })]
 
     #[test]
     fn a_disk_that_fills_up_repeatedly_loses_nothing(steps in steps()) {

@@ -17,6 +17,8 @@ mod missing_batch;
 mod reading_back;
 mod repaired;
 mod scrubbing;
+#[path = "../../../../tests/harness/share.rs"]
+mod share;
 mod sizes;
 mod snapshot_helpers;
 mod snapshots;

@@ -324,7 +324,7 @@ fn an_impossible_batch_number_is_corruption() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(300) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(crate::share::share(300)) })]
 
     /// Corruption in several places, crashes during the repair, and more corruption.
     #[test]

@@ -7,7 +7,7 @@ use raft_storage::{MemDisk, read_log, stream_log, survey_from, verify};
 use crate::helpers::{command, reopen, write};
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(24) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(crate::share::share(24)) })]
 
     /// Each term truncates some entries, and appends more than the stream keeps in memory.
     #[test]

@@ -81,7 +81,7 @@ fn large_last_batch(count: usize) -> (MemDisk, Vec<u8>, Vec<u8>) {
 fn any_of_two_hundred_sectors_may_be_missing() {
     const COUNT: usize = 200;
     let (disk, before, after) = large_last_batch(COUNT);
-    let config = ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(48) };
+    let config = ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(crate::share::share(48)) };
     proptest!(config, |(lost in prop::collection::btree_set(0..COUNT, 1..COUNT))| {
         let mut image = after.clone();
         revert(&mut image, &before, lost.iter().map(|sector| 2 + sector));

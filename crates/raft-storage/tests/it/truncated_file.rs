@@ -5,12 +5,13 @@
 //! was interrupted.
 
 use crate::helpers::{FIRST_SEGMENT, SECTOR, check_accepts_entries, corruption, recover, three_batches};
+use crate::share::stride;
 
 #[test]
 fn a_truncated_file_never_loses_entries_silently() {
     let log = three_batches();
     let needed = log.bounds[3] + SECTOR;
-    for size in 0..=log.image.len() {
+    for size in (0..=log.image.len()).step_by(stride()) {
         let disk = log.with_image(&log.image[..size]);
         if size < needed {
             let (path, offset) = corruption(&disk);

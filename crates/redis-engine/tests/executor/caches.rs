@@ -58,7 +58,7 @@ fn a_cache_that_follows_its_invalidations_is_never_wrong() {
         "MULTI; INCR @; LPUSH % a b; DEL %; EXEC",
     ];
     let mut checked = 0;
-    for seed in 0..20 {
+    for seed in 0..crate::share::share(20).into() {
         let mut random = Pcg64Mcg::seed_from_u64(seed);
         let mut below = |bound: usize| random.next_u32() as usize % bound;
         // The table has room for four copies.
@@ -82,7 +82,7 @@ fn a_cache_that_follows_its_invalidations_is_never_wrong() {
         }
         assert_eq!(closures(&mut bench), []);
     }
-    assert!(checked > 3_000, "{checked}");
+    assert!(checked > crate::share::share(20) * 150, "{checked}");
 }
 
 #[test]

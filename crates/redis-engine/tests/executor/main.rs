@@ -28,6 +28,8 @@ mod scans;
 mod scripts;
 mod session_rig;
 mod sessions;
+#[path = "../../../../tests/harness/share.rs"]
+mod share;
 mod slow_requests;
 mod slowlog;
 mod support;

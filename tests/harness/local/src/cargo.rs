@@ -73,23 +73,35 @@ pub fn build_programs(names: &[&str], profile: Profile) -> Result<Built> {
     build(&mut command)
 }
 
-/// Builds targets of a kind, such as `--bin`, in the profile of the running program and with the features of the tests. So neither
-/// this build nor `cargo test` compiles again what the other has built.
+/// Builds targets of a kind, such as `--bin`, with the profile and the features of the tests. So neither this build nor `cargo test`
+/// compiles again what the other has built.
 pub fn build_as_tested(kind: &str, names: &[&str]) -> Result<Built> {
+    // A benchmark measures the programs as users build them.
     let this = std::env::current_exe()?;
     let folder = this.ancestors().skip(1).find(|folder| !folder.ends_with("deps"));
+    if kind == "--bin" && folder.is_some_and(|folder| folder.ends_with("release")) {
+        return build_programs(names, Profile::Release);
+    }
+
     let mut command = cargo();
     // Cargo adds the features of the tests only if a test is among the targets.
-    command.args(["build", "--workspace", "--test", "process"]);
+    command.args(["build", "--profile=test", "--workspace", "--test", "process"]);
     // How a macro's dependencies are built depends on whether the server uses them too.
     command.args(["--bin", "raftd"]).args(names.iter().flat_map(|name| [kind, name]));
-    match folder.and_then(Path::file_name).and_then(|name| name.to_str()) {
-        // A benchmark measures the programs as users build them.
-        Some("release") if kind == "--bin" => return build_programs(names, Profile::Release),
-        Some("slow") => command.args(["--profile=slow", "--features=raftd/s3,porcupine"]),
-        _ => command.arg("--profile=test"),
-    };
     build(command.args(crate::IS_PORTABLE.then_some("--features=portable")))
+}
+
+/// The `cargo build` of optimised programs, such as `raftd`, `sim` or `costs`. It selects the same packages and features whichever
+/// is asked for, so that all of them share their dependencies.
+#[must_use]
+pub fn optimised_build(names: &[&str]) -> Command {
+    let packages = ["raftd", "raftctl", "raftd-sim", "raftd-model", "raftd-differential", "raftd-costs"];
+
+    let mut command = cargo();
+    command.args(["build", "--profile=sim", "--features=raftd/s3,raftd-costs/callgrind"]);
+    command.args(packages.into_iter().flat_map(|package| ["-p", package]));
+    command.args(names.iter().flat_map(|name| ["--bin", name]));
+    command
 }
 
 /// Runs a `cargo build`, which prints its progress on standard error.

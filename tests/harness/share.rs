@@ -1,4 +1,6 @@
-//! How much a test with many seeds or cases tries: a share under `cargo test`, and all if `ALL_CASES` is set, as by `cargo test-slow`.
+//! How much a test with many seeds or cases tries: a share under `cargo test`, and all if `ALL_CASES` is set, as by `cargo xtask ci long`.
+//!
+//! Test programs include this file by its path, so that no crate depends on another for it.
 
 const STRIDE: usize = 23;
 
