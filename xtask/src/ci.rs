@@ -70,7 +70,10 @@ fn chosen(steps: &[Step], names: &[String]) -> Result<Vec<Step>> {
         bail!("this tier has no step {unknown:?}; its steps are {known:?}");
     }
 
-    let is_chosen = |step: &&Step| names.is_empty() || names.iter().any(|name| name == step.name);
+    let is_named = |step: &Step| names.is_empty() || names.iter().any(|name| name == step.name);
+    let is_needed = |name| steps.iter().any(|step| is_named(step) && step.after == Some(name));
+    let is_chosen = |step: &&Step| is_named(step) || is_needed(step.name);
+
     Ok(steps.iter().filter(is_chosen).copied().collect())
 }
 
@@ -140,5 +143,18 @@ fn outcome(step: &Step, status: ExitStatus) -> Outcome {
         Outcome::Skipped
     } else {
         Outcome::Failed(status)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_chosen_step_brings_the_build_that_it_runs() {
+        let steps = chosen(Tier::Full.steps(), &["simulator".to_owned()]).unwrap();
+        assert_eq!(Vec::from_iter(steps.iter().map(|step| step.name)), ["optimised build", "simulator"]);
+
+        assert!(chosen(Tier::Quick.steps(), &["simulator".to_owned()]).is_err());
     }
 }

@@ -203,7 +203,8 @@ impl TreeCopy {
     /// Builds and runs a test.
     fn test(&self, test: &NamedTest) -> Result<Fate> {
         let NamedTest { package, name } = test;
-        let arguments = ["test", "--quiet", "--profile=slow", "-p", package, "--tests"];
+        // `--tests` leaves out the model checker, which has `test = false`.
+        let arguments = ["test", "--quiet", "--profile=slow", "-p", package, "--tests", "--bins"];
         let built = output_of(self.cargo().args(arguments).arg("--no-run"))?;
         if !built.status.success() {
             return Ok(Fate::Broken(format!("it does not build: {}", first_error(&built))));

@@ -1,4 +1,4 @@
-// A real cluster, started by `cargo xtask cluster` from the binaries that `cargo test-slow` has built.
+// A real cluster, started by `cargo xtask cluster` from the binaries that the tests of the workspace have built.
 
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -22,7 +22,7 @@ pub(super) struct Step {
     pub(super) skip_status: Option<i32>,
     /// Whether it runs beside the next steps at the lowest priority, and so takes the time in which tests wait for their servers.
     pub(super) is_background: bool,
-    /// The step in the background that must have ended before this one.
+    /// The step whose result it needs. That runs too if only this one is chosen, and has ended before this one begins.
     pub(super) after: Option<&'static str>,
 }
 
@@ -161,13 +161,17 @@ fn tests_except(program: &str) -> Result<Vec<String>> {
 
     let list = |value: &Value, field| value.get(field).and_then(Value::as_array).cloned().unwrap_or_default();
     let targets = list(&metadata, "packages").into_iter().flat_map(|package| list(&package, "targets"));
-    let is_plain_test =
-        |target: &Value| list(target, "kind") == ["test"] && list(target, "required-features").is_empty();
+    let is_tested =
+        |target: &Value| target.get("test") == Some(&Value::Bool(true)) && list(target, "required-features").is_empty();
+    let flag = |target: Value| {
+        let kind = ["test", "bin"].into_iter().find(|kind| list(&target, "kind") == [*kind])?;
+        Some(format!("--{kind}={}", target.get("name")?.as_str()?))
+    };
 
-    let tests = targets.filter(is_plain_test).filter_map(|target| Some(target.get("name")?.as_str()?.to_owned()));
-    let tests: BTreeSet<String> = tests.filter(|name| name != program).map(|name| format!("--test={name}")).collect();
+    let mut flags: BTreeSet<String> = targets.filter(is_tested).filter_map(flag).collect();
+    flags.remove(&format!("--test={program}"));
 
-    Ok(["test", "--workspace", "--lib", "--bins"].map(str::to_owned).into_iter().chain(tests).collect())
+    Ok(["test", "--workspace", "--lib"].map(str::to_owned).into_iter().chain(flags).collect())
 }
 
 #[cfg(test)]
@@ -177,9 +181,9 @@ mod tests {
     #[test]
     fn only_the_named_test_program_is_left_out() {
         let words = tests_except("e2e").unwrap();
-        let has = |name| words.contains(&format!("--test={name}"));
+        let has = |flag: &str| words.iter().any(|word| word == flag);
 
-        assert!(has("it") && has("executor") && has("repo"), "{words:?}");
-        assert!(!has("e2e") && !has("slow"), "{words:?}");
+        assert!(["--test=it", "--test=executor", "--test=repo", "--bin=xtask"].into_iter().all(has), "{words:?}");
+        assert!(!["--test=e2e", "--test=slow", "--bin=model"].into_iter().any(has), "{words:?}");
     }
 }

@@ -58,10 +58,7 @@ const FULL: &[Step] = &[
 
 const LONG: &[Step] = &[
     Step::new("docs", Cargo("doc --workspace --no-deps --features raftd/s3")).with("RUSTDOCFLAGS=-Dwarnings"),
-    Step::new(
-        "lints without redis, portable",
-        Cargo("clippy --no-default-features --features portable -- -D warnings"),
-    ),
+    Step::new("lints of the portable forms", Cargo("clippy --no-default-features --features portable -- -D warnings")),
     // In the workspace, the server's crates enable these features for all others.
     Step::new("lints without peer and settings", Cargo("clippy -p raft-net -p raftd-syntax -- -D warnings")),
     Step::new("lints of raft-net with peer", Cargo("clippy -p raft-net --features peer -- -D warnings")),
@@ -90,7 +87,8 @@ const LONG: &[Step] = &[
     Step::new("forms for macOS", Cargo("test --workspace --features portable --test e2e")),
     PAGE_TOOLS,
     Step::new("build of the playground", BuildPlayground),
-    Step::new("tests of the playground", TestPlayground("course.test.js playground.test.js random-play.test.js")),
+    Step::new("tests of the playground", TestPlayground("course.test.js playground.test.js random-play.test.js"))
+        .after("build of the playground"),
     Step::new("library in another project", Script("tests/deploy/library.sh")),
     Step::new("installation from git", Script("tests/deploy/install.sh")),
     Step::new("containers", Script("tests/deploy/containers.sh")).needing("podman"),
@@ -102,11 +100,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_step_waits_only_for_one_that_has_begun_in_the_background() {
+    fn a_step_needs_only_an_earlier_one_and_can_be_named_in_a_list() {
         for steps in [QUICK, FULL, LONG] {
             for (place, step) in steps.iter().enumerate() {
-                let has_begun = |name| steps.iter().take(place).any(|step| step.name == name && step.is_background);
-                assert!(step.after.is_none_or(has_begun), "{}", step.name);
+                let has_begun = |name| steps.iter().take(place).any(|step| step.name == name);
+                assert!(step.after.is_none_or(has_begun) && !step.name.contains(','), "{}", step.name);
             }
         }
     }

@@ -21,6 +21,8 @@ pub(super) struct Alarms {
     of_cluster: BTreeSet<Circumstance>,
     of_nodes: BTreeSet<(NodeId, Circumstance)>,
     disks: BTreeMap<NodeId, DiskId>,
+    /// The highest feature levels of the programs that were started.
+    versions: BTreeSet<u32>,
     unanswered: usize,
     unanswered_bytes: usize,
 }
@@ -28,6 +30,14 @@ pub(super) struct Alarms {
 impl Alarms {
     pub(super) fn note(&mut self, id: NodeId, circumstance: Circumstance) {
         self.of_nodes.insert((id, circumstance));
+    }
+
+    pub(super) fn note_version(&mut self, supported_level: u32) {
+        self.versions.insert(supported_level);
+
+        if self.versions.len() > 1 {
+            self.of_cluster.insert(Circumstance::OldProgram);
+        }
     }
 
     pub(super) fn note_submitted(&mut self, command: &Bytes) {
@@ -87,5 +97,23 @@ impl Alarms {
             let what = format!("{id}: {sign}. This is a bug in raft-node and not in the machine: {false_alarm}");
             ViolationKind::Failure.finding(what)
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_second_version_excuses_a_rejection_for_its_level() {
+        let mut alarms = Alarms::default();
+        let judge = |alarms: &Alarms| alarms.judge(NodeId::new(1).unwrap(), Guard::VersionRejection, &"too old");
+
+        alarms.note_version(1);
+        alarms.note_version(1);
+        assert!(judge(&alarms).is_err());
+
+        alarms.note_version(0);
+        assert!(judge(&alarms).is_ok());
     }
 }

@@ -188,6 +188,7 @@ impl<M: StateMachine> Program for Observer<M> {
         self.verify(|observer| observer.check_resumed(server));
 
         let disk = server.handshakes().lock().disk();
+        self.alarms.note_version(server.replica().supported_feature_levels().supported);
         self.verify(|observer| observer.alarms.judge_start(server.replica().id(), disk));
     }
 

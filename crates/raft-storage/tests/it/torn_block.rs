@@ -7,7 +7,6 @@ use raft_storage::{MemDisk, Storage};
 use crate::helpers::{
     FIRST_SEGMENT, SECOND_SEGMENT, SECTOR, append, options, raise_feature_level, recover, sized, small_segments, write,
 };
-use crate::share::stride;
 
 const BLOCK: usize = 4096;
 
@@ -39,7 +38,7 @@ fn tear(disk: &MemDisk, at: usize, left: Left) {
 fn a_torn_block_never_loses_entries_silently() {
     let disk = MemDisk::new();
     let (mut storage, _) = Storage::open(disk.clone(), options(1)).unwrap();
-    for last in (1..=20).rev().step_by(stride()) {
+    for last in 1..=20 {
         append(&mut storage, &[sized(last, 100)]);
         // After the header, each batch has a sector. This is the next one.
         let next = SECTOR * (1 + usize::try_from(last).unwrap());

@@ -99,6 +99,7 @@ pub fn optimised_build(names: &[&str]) -> Command {
 
     let mut command = cargo();
     command.args(["build", "--profile=sim", "--features=raftd/s3,raftd-costs/callgrind"]);
+    command.args(crate::IS_PORTABLE.then_some("--features=raftd/portable,raftctl/portable"));
     command.args(packages.into_iter().flat_map(|package| ["-p", package]));
     command.args(names.iter().flat_map(|name| ["--bin", name]));
     command

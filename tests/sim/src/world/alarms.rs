@@ -6,13 +6,14 @@ use kv_store::Refusal;
 use kv_store::api::{RequestErrorKind, ResponseBody};
 use raft_core::{Instant, NodeId};
 use raft_net::{Frame, FrameKind, HandshakeRefusal};
-use raft_node::ConnectionId;
 use raft_node::testing::guards::{Circumstance, Guard};
+use raft_node::{ConnectionId, NodeEvent, PeerIdentity};
 
 use super::World;
 use crate::checkers::answers::{self, Answered};
 use crate::checkers::false_alarms;
 use crate::checkers::identity::Rejection;
+use crate::node::Process;
 use crate::scenario::LATEST_LEVEL;
 
 impl World {
@@ -50,6 +51,15 @@ impl World {
 
         let verdict = false_alarms::judge(node, guard, sign, contains, &mut self.coverage);
         self.require(verdict);
+    }
+
+    /// Judges a line of a server's log.
+    pub(super) fn judge_event(&mut self, node: usize, process: &Process, event: &NodeEvent) {
+        let Some(guard) = Guard::of_event(event) else { return };
+
+        let PeerIdentity { id, disk, .. } = process.identity;
+        let is_named = process.server.replica().configuration().is_some_and(|members| members.has(id, disk));
+        self.judge_guard_with(node, guard, event, (!is_named).then_some(Circumstance::Joining));
     }
 
     /// Judges a rejected handshake by the two servers as they are now, whatever has happened earlier.

@@ -302,6 +302,7 @@ impl World {
         // First, so that the trace has the reason for a message before the message.
         for event in &events {
             self.log_event(node, event);
+            self.judge_event(node, process, event);
         }
 
         if let Some(links) = links {
@@ -343,10 +344,6 @@ impl World {
     fn log_event(&mut self, node: usize, event: &NodeEvent) {
         let id = self.node(node).id;
         self.trace.line(self.now, || format!("{id} {event}"));
-
-        if let Some(guard) = Guard::of_event(event) {
-            self.judge_guard(node, guard, event);
-        }
 
         let is_recovering = self.node(node).disk_state == DiskState::Recovering;
         match event {

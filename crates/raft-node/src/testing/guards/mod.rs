@@ -55,6 +55,8 @@ pub enum Circumstance {
 
     /// No fault: a node was started again.
     Restart,
+    /// No fault: the node is being added, and its own configuration does not name it yet.
+    Joining,
     /// No fault: the times of files were changed, as some backup programs do.
     TouchedFiles,
     /// No fault: another write has failed after it had waited for a second.
@@ -130,7 +132,8 @@ guards! {
     CloneRejection: Clone,
         known at Restart: "`HandshakeView::check_process` trusts a link whose end it has not noticed yet";
     /// A node stops serving because it is no member any more.
-    Retirement: Removal;
+    Retirement: Removal,
+        known at Joining: "a node that loses its leader while it is being added trusts any server's outdated list of members";
     /// A member gets another address.
     Relocation: Move;
 
