@@ -124,14 +124,14 @@ guards! {
 
     /// A peer or a data directory is rejected for its feature level or its version.
     VersionRejection: OldProgram;
-    /// A peer is rejected as no member of this cluster.
+    /// A peer is rejected as a non-member.
     StrangerRejection: Stranger | WrongAddress | ReplacedDisk | BadSetup;
     /// A peer is rejected or displaced for its disk ID.
     DiskRejection: ReplacedDisk;
     /// A peer is rejected as the copy of another process.
     CloneRejection: Clone,
         known at Restart: "`HandshakeView::check_process` trusts a link whose end it has not noticed yet";
-    /// A node stops serving because it is no member any more.
+    /// A node stops serving because it was removed from the cluster.
     Retirement: Removal,
         known at Joining: "a node that loses its leader while it is being added trusts any server's outdated list of members";
     /// A member gets another address.
