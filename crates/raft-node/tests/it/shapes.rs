@@ -18,15 +18,17 @@ use crate::cluster::n;
 trait Shape: Clone + Debug + PartialEq + Serialize + DeserializeOwned + Send + 'static {}
 impl<T: Clone + Debug + PartialEq + Serialize + DeserializeOwned + Send + 'static> Shape for T {}
 
-/// A command adds its own records, or else the sample.
+/// A command adds its own records, or else the sample. The whole node is compiled again for each `T`, in seconds.
 #[derive(Serialize, Deserialize)]
-struct Table<T, const LEVEL: u32> {
+struct Table<T> {
     records: Vec<T>,
+    #[serde(skip)]
+    level: u32,
     #[serde(skip, default = "Option::default")]
     sample: Option<T>,
 }
 
-impl<T: Shape, const LEVEL: u32> App for Table<T, LEVEL> {
+impl<T: Shape> App for Table<T> {
     type Command = Vec<T>;
     type Reply = ();
 
@@ -36,16 +38,17 @@ impl<T: Shape, const LEVEL: u32> App for Table<T, LEVEL> {
     }
 
     fn restored(&mut self, previous: &mut Self) {
+        self.level = previous.level;
         self.sample = previous.sample.take();
     }
 
     fn feature_levels(&self) -> FeatureLevels {
-        FeatureLevels::up_to(LEVEL)
+        FeatureLevels::up_to(self.level)
     }
 }
 
-fn table<T: Shape, const LEVEL: u32>(sample: Option<T>) -> impl Fn() -> Table<T, LEVEL> {
-    move || Table { records: Vec::new(), sample: sample.clone() }
+fn table<T: Shape>(level: u32, sample: Option<T>) -> impl Fn() -> Table<T> {
+    move || Table { records: Vec::new(), level, sample: sample.clone() }
 }
 
 /// Declares types with all that a [`Shape`] needs.
@@ -80,7 +83,7 @@ const IP: IpAddr = IpAddr::V4(std::net::Ipv4Addr::LOCALHOST);
 
 /// Returns the node's complaint. With or without one, the records must be intact.
 fn complaint<T: Shape>(sample: T) -> Option<String> {
-    let mut cluster = AppCluster::new(1, table::<T, 0>(Some(sample.clone())));
+    let mut cluster = AppCluster::new(1, table(0, Some(sample.clone())));
     cluster.apply(n(1), &Vec::new());
     cluster.rig.run_for(Duration::from_secs(2));
     let complaint = cluster.logged(n(1)).lines().find(|line| line.starts_with("snapshot failed")).map(str::to_owned);
@@ -88,8 +91,8 @@ fn complaint<T: Shape>(sample: T) -> Option<String> {
     assert_eq!(cluster.take_snapshot(n(1)), complaint.is_none(), "{sample:?}");
     cluster.apply(n(1), &Vec::new());
 
-    let mut restarted = cluster.restart_as(table::<T, 0>(Some(sample.clone()))).unwrap();
-    let upgraded = restarted.restart_as(table::<T, 1>(Some(sample.clone()))).unwrap();
+    let mut restarted = cluster.restart_as(table(0, Some(sample.clone()))).unwrap();
+    let upgraded = restarted.restart_as(table(1, Some(sample.clone()))).unwrap();
     assert_eq!(upgraded.app(n(1)).records, [sample.clone(), sample]);
     assert!(!upgraded.logged(n(1)).contains("dropping"));
     complaint
@@ -98,20 +101,21 @@ fn complaint<T: Shape>(sample: T) -> Option<String> {
 #[test]
 fn these_shapes_survive() {
     let variants = (0..50).flat_map(|value| [External::Unit, External::Pair(value, 1), External::Fields { value }]);
-    let complaints = [
-        complaint((u128::MAX, i128::MIN, -0.1_f32, f64::INFINITY, 'é', Newtype(1), Unit)),
-        complaint((IP, SocketAddr::new(IP, 80), Duration::MAX, Bytes::from_static(&[0xff; 300]))),
-        complaint((0..50).map(|key| (key.to_string(), plain(key))).collect::<HashMap<_, _>>()),
-        complaint(variants.collect::<HashSet<_>>()),
-        complaint(BTreeMap::from([((1, "a".to_owned()), VecDeque::from([Ok(2), Err(1)]))])),
-        complaint(json!({"a": null, "b": [1, -1, 0.5, "c"]})),
-        complaint(Tagged::Record(plain(Some(5)))),
-        complaint(Adjacent::Record(IP)),
-        complaint([Untagged::First(1), Untagged::Second("a".to_owned())]),
-        complaint(Flat { inner: BTreeMap::from([("a".to_owned(), 1)]) }),
-        complaint(Defaulted { members: Vec::new() }),
-    ];
-    assert_eq!(complaints, [const { None }; 11]);
+    let shapes = (
+        (u128::MAX, i128::MIN, -0.1_f32, f64::INFINITY, 'é', Newtype(1), Unit),
+        (IP, SocketAddr::new(IP, 80), Duration::MAX, Bytes::from_static(&[0xff; 300])),
+        (0..50).map(|key| (key.to_string(), plain(key))).collect::<HashMap<_, _>>(),
+        variants.collect::<HashSet<_>>(),
+        BTreeMap::from([((1, "a".to_owned()), VecDeque::from([Ok(2), Err(1)]))]),
+        json!({"a": null, "b": [1, -1, 0.5, "c"]}),
+        Tagged::Record(plain(Some(5))),
+        Adjacent::Record(IP),
+        [Untagged::First(1), Untagged::Second("a".to_owned())],
+        Flat { inner: BTreeMap::from([("a".to_owned(), 1)]) },
+        Defaulted { members: Vec::new() },
+    );
+
+    assert_eq!(complaint(shapes), None);
 }
 
 #[test]
@@ -152,15 +156,15 @@ const USER: User = User { id: 300, mail: Some(1) };
 /// whether they report a dropped field. A refusal must name `words`, and leave the data to the old version.
 fn upgraded<Old: Shape, New: Shape>(record: Old, words: &str) -> Option<(New, bool)> {
     let [from_log, from_snapshot] = [false, true].map(|takes_snapshot| {
-        let mut old = AppCluster::new(1, table::<Old, 0>(None));
+        let mut old = AppCluster::new(1, table::<Old>(0, None));
         old.apply(n(1), &vec![record.clone()]);
         assert!(!takes_snapshot || old.take_snapshot(n(1)));
 
-        match old.restart_as(table::<New, 1>(None)) {
+        match old.restart_as(table::<New>(1, None)) {
             Ok(new) => Some((new.app(n(1)).records[0].clone(), new.logged(n(1)).contains("mail`, which this version"))),
             Err(refusal) => {
                 assert!(!words.is_empty() && refusal.contains(words), "{words}: {refusal}");
-                let rolled_back = old.restart_as(table::<Old, 0>(None)).unwrap();
+                let rolled_back = old.restart_as(table::<Old>(0, None)).unwrap();
                 assert_eq!(rolled_back.app(n(1)).records, std::slice::from_ref(&record));
                 None
             }
@@ -173,18 +177,20 @@ fn upgraded<Old: Shape, New: Shape>(record: Old, words: &str) -> Option<(New, bo
 
 #[test]
 fn these_changes_keep_the_data() {
-    fn keeps<Old: Shape, New: Shape>(old: Old, new: New) {
-        assert_eq!(upgraded(old, ""), Some((new, false)));
+    macro_rules! keeps {
+        ($(($old:expr, $new:expr),)*) => { assert_eq!(upgraded(($($old,)*), ""), Some((($($new,)*), false))) };
     }
 
-    keeps(USER, Extended { visits: 0, mail: Some(1), id: 300 });
-    keeps(USER, Aliased { id: 300, email: Some(1) });
-    keeps(Tagged::Record(USER), Tagged::Record(Aliased { id: 300, email: Some(1) }));
-    keeps(USER, Retired { id: 300, mail: Some(1), email: None });
-    keeps(User { mail: None, ..USER }, Removed { id: 300 });
-    keeps(External::<u8>::Unit, Reordered::Unit);
-    keeps(plain(1), plain(Some(Newtype(1))));
-    keeps(HashMap::from([(1, 2), (3, 4)]), BTreeMap::from([(1, 2), (3, 4)]));
+    keeps!(
+        (USER, Extended { visits: 0, mail: Some(1), id: 300 }),
+        (USER, Aliased { id: 300, email: Some(1) }),
+        (Tagged::Record(USER), Tagged::Record(Aliased { id: 300, email: Some(1) })),
+        (USER, Retired { id: 300, mail: Some(1), email: None }),
+        (User { mail: None, ..USER }, Removed { id: 300 }),
+        (External::<u8>::Unit, Reordered::Unit),
+        (plain(1), plain(Some(Newtype(1)))),
+        (HashMap::from([(1, 2), (3, 4)]), BTreeMap::from([(1, 2), (3, 4)])),
+    );
 }
 
 #[test]
@@ -212,12 +218,12 @@ fn a_removed_field_is_reported() {
 #[test]
 fn a_command_that_its_own_version_misreads_is_found() {
     let patch = |_| vec![plain(Some(None::<u8>))];
-    let rehearsed = raft_node::testing::check_upgrade(0..1, table::<_, 0>(None), table::<_, 1>(None), patch, patch);
+    let rehearsed = raft_node::testing::check_upgrade(0..1, table(0, None), table(1, None), patch, patch);
     assert!(rehearsed.unwrap_err().to_string().contains("the field `value` of a command is changed"));
 
     // It would stop every node.
     let ambiguous = vec![Untagged::<Renamed, _>::Second(USER)];
-    assert!(Typed::<Table<_, 0>>::encode(&ambiguous).is_err_and(|error| !error.maybe_applied()));
+    assert!(Typed::<Table<_>>::encode(&ambiguous).is_err_and(|error| !error.maybe_applied()));
 }
 
 /// The recipe of the reference.
@@ -239,11 +245,11 @@ fn a_corrected_type_reads_the_unreadable_snapshots_of_release_0_1_4() {
     shapes! { struct Rescued { #[serde(deserialize_with = "stored_ip")] value: IpAddr } }
 
     fn rescues<Old: Shape, New: Shape>(old: Old, new: New) {
-        let state = rmp_serde::to_vec_named(&Table::<_, 0> { records: vec![old], sample: None }).unwrap();
+        let state = rmp_serde::to_vec_named(&Table { records: vec![old], level: 0, sample: None }).unwrap();
         let snapshot = || std::iter::once([&b"\xf7\x01\x01\x04\x00"[..], &state].concat().into());
-        assert!(Typed::<Table<Old, 0>>::check(&mut snapshot()).unwrap_err().reason.contains("at `records[0]`"));
+        assert!(Typed::<Table<Old>>::check(&mut snapshot()).unwrap_err().reason.contains("at `records[0]`"));
 
-        let mut rescued = Typed::<Table<New, 0>>::restore(&mut snapshot()).unwrap();
+        let mut rescued = Typed::<Table<New>>::restore(&mut snapshot()).unwrap();
         assert_eq!((&rescued.app().records, rescued.applied_index()), (&vec![new], Some(LogIndex(4))));
         assert!(rescued.begin_snapshot().is_ok());
     }

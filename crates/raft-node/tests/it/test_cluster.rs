@@ -139,9 +139,10 @@ fn sound_machines_pass_and_a_seed_repeats_its_run() {
         let new_command = |random: u64| Typed::<Counts>::encode(&(random as u8 % 20)).unwrap();
         testing::check(seeds, |_| Typed::new(Counts::default()), new_command).unwrap()
     };
-    let first = typed(0..1);
-    assert_eq!(first, typed(0..1));
-    assert_ne!(first, typed(1..2));
+    let count = u64::from(crate::share::share(2));
+    let first = typed(0..count);
+    assert_eq!(first, typed(0..count));
+    assert_ne!(first, typed(1..count + 1));
 
     let coverage = testing::check(0..crate::share::share(4).into(), |_: &Host| List::default(), command).unwrap();
     assert!(coverage.snapshots_installed > 0, "{coverage:?}");

@@ -237,6 +237,8 @@ fn a_large_transaction_is_in_the_state_whole_or_not_at_all() {
     }
     node.settle();
     assert!(node.state.progress().parts > 1);
+    assert_eq!(node.state.tree().len(), 3 + 2 * 367 + 1, "three keys, the chunks of two, and the session");
+
     node.send(1, "DBSIZE; STRLEN c");
     node.settle();
     assert_eq!(node.take(1), ":3 :3000001");

@@ -139,6 +139,9 @@ fn a_committed_reply_outlasts_its_epoch_and_nothing_else_does() {
     assert_is_backlog(&received);
     assert!(received.ends_with(b"4000\r\n"));
     assert!(bench.closed.contains(&id));
+
+    (0..id.0).for_each(|filler| bench.disconnect(ClientId(filler)));
+    assert_eq!(bench.executor.statistics().clients, 0);
 }
 
 #[test]
