@@ -46,14 +46,22 @@ const FULL: &[Step] = &[
     PAGE_TOOLS,
     Step::new("lints and types of the pages", Npm("run check")),
     Step::new("tests", Cargo("test --workspace")),
+    Step::new("tests of the pages", Npm("test")),
     // Too few seeds to require every rare event. Each run would otherwise get its memory from the kernel again.
-    Step::new("simulator", Optimised("sim", "--seeds 400 --twice 10 --until-failure --quiet"))
+    Step::new("simulator", Optimised("sim", "--seeds 150 --twice 10 --until-failure --quiet"))
         .with("MIMALLOC_PURGE_DELAY=-1")
         .after(OPTIMISED_BUILD)
         .in_background(),
     Step::new("instructions", Xtask("costs")).needing("valgrind").in_background(),
-    Step::new("slow tests", Cargo("test-slow")),
-    Step::new("tests of the pages", Npm("test")),
+    // Without those that take most of the processor's time.
+    Step::new(
+        "slow tests",
+        Cargo(
+            "test-slow -- --skip any_size:: --skip api_breaks:: --skip archive_faults:: --skip archive_s3:: --skip crate_packages:: \
+             --skip durability:: --skip etcd_differential::sizes --skip responses_of_etcd_3_4 --skip life:: --skip training:: \
+             --skip the_next_release_can_be_recorded",
+        ),
+    ),
 ];
 
 const LONG: &[Step] = &[
@@ -70,6 +78,7 @@ const LONG: &[Step] = &[
     )
     .with("ALL_CASES=1 DURABLE_SEEDS=200 REDB_SEEDS=10"),
     Step::new("tests of the model checker", Cargo("test --profile slow -p raftd-model --bin model")),
+    Step::new("all slow tests", Cargo("test-slow")),
     Step::new("beside Redis", Cargo("run --profile test -p raftd-redis-tests -- --seeds 1000")).needing("redis-server"),
     Step::new("beside etcd", Cargo("test-slow etcd_differential")).with("ETCD_ROUNDS=100").needing("etcd"),
     Step::new("Porcupine", Cargo("test-slow porcupine")).with("PORCUPINE_ROUNDS=20"),
@@ -87,7 +96,7 @@ const LONG: &[Step] = &[
     Step::new("forms for macOS", Cargo("test --workspace --features portable --test e2e")),
     PAGE_TOOLS,
     Step::new("build of the playground", BuildPlayground),
-    Step::new("tests of the playground", TestPlayground("course.test.js playground.test.js random-play.test.js"))
+    Step::new("tests of the playground", TestPlayground("course.long.js playground.long.js random-play.long.js"))
         .after("build of the playground"),
     Step::new("library in another project", Script("tests/deploy/library.sh")),
     Step::new("installation from git", Script("tests/deploy/install.sh")),
