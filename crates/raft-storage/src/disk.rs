@@ -62,10 +62,26 @@ pub trait Disk {
     /// Checks that the directory is still in its place, and creates it again if it was deleted.
     ///
     /// # Errors
-    /// If it was moved or replaced.
+    /// If it was moved or replaced. [`io::ErrorKind::StorageFull`] while it cannot be created: until then, no file can be.
     #[doc(hidden)]
     fn reclaim(&mut self) -> io::Result<()> {
         Ok(())
+    }
+
+    /// Copies files into a new folder, which appears whole and durably. Each pair has a name here, and the name there. The
+    /// copies may share their bytes with the files, which are never written again. A disk without folders keeps nothing.
+    ///
+    /// # Errors
+    /// Those of the system.
+    #[doc(hidden)]
+    fn set_aside(&mut self, _folder: &str, _files: &[(&str, &str)]) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// Returns the names of those folders, in order.
+    #[doc(hidden)]
+    fn folders_set_aside(&self) -> Vec<String> {
+        Vec::new()
     }
 
     /// Returns the path of `name` for messages; that of the directory if `name` is empty.
@@ -109,6 +125,14 @@ impl<D: Disk> Disk for &mut D {
 
     fn reclaim(&mut self) -> io::Result<()> {
         D::reclaim(self)
+    }
+
+    fn set_aside(&mut self, folder: &str, files: &[(&str, &str)]) -> io::Result<()> {
+        D::set_aside(self, folder, files)
+    }
+
+    fn folders_set_aside(&self) -> Vec<String> {
+        D::folders_set_aside(self)
     }
 
     fn describe(&self, name: &str) -> String {

@@ -13,6 +13,8 @@ use crate::disk::{Disk, DiskFile, FileStamp};
 use crate::error::{OpenError, cannot_use};
 use crate::lock::Lock;
 use crate::platform;
+use crate::set_aside::FOLDER_PREFIX;
+use crate::small_file::TEMPORARY_SUFFIX;
 
 /// How many zeros are written at once.
 const ZEROS_BYTES: usize = 1 << 20;
@@ -85,16 +87,16 @@ impl FsDisk {
         // Without its parent, the volume may be gone.
         let parent = self.directory.parent().filter(|parent| !parent.as_os_str().is_empty());
         if parent.is_some_and(|parent| !parent.is_dir()) {
-            return Err(io::Error::other("it was deleted together with its parent"));
+            return Err(not_recreated("its parent is gone too"));
         }
 
-        create_durably(&self.directory)?;
-        if !self.list()?.is_empty() {
+        create_durably(&self.directory).map_err(not_recreated)?;
+        if !self.list().map_err(not_recreated)?.is_empty() {
             return Err(io::Error::other("it was deleted, and another directory is in its place"));
         }
 
-        let lock = Lock::exclusive(&self.directory).map_err(io::Error::other)?;
-        let handle = File::open(&self.directory)?;
+        let handle = File::open(&self.directory).map_err(not_recreated)?;
+        let lock = Lock::exclusive(&self.directory).map_err(not_recreated)?;
         *opened = Opened { handle, _lock: lock };
         Ok(())
     }
@@ -110,6 +112,32 @@ impl FsDisk {
             Access::ReadOnly => Err(io::Error::new(io::ErrorKind::PermissionDenied, "opened for reading only")),
         }
     }
+
+    /// The same for a change that is needless while there is no directory. Returns whether there is one.
+    fn has_writable_directory(&mut self) -> io::Result<bool> {
+        match self.check_writable() {
+            Err(error) if error.kind() == io::ErrorKind::StorageFull => Ok(false),
+            checked => checked.map(|()| true),
+        }
+    }
+}
+
+/// The server's memory may be the only copy of its data, so it must not stop. It waits as it does for space.
+fn not_recreated(reason: impl std::fmt::Display) -> io::Error {
+    io::Error::new(
+        io::ErrorKind::StorageFull,
+        format!("the data directory was deleted, and cannot be created again: {reason}"),
+    )
+}
+
+/// A link takes neither time nor space, but not every file system has them.
+fn link_or_copy(from: &Path, to: &Path) -> io::Result<()> {
+    if fs::hard_link(from, to).is_ok() {
+        return Ok(());
+    }
+
+    fs::copy(from, to)?;
+    File::open(to)?.sync_all()
 }
 
 /// Creates the directory and its parents, and syncs their names: a crash must not lose the directory.
@@ -172,8 +200,7 @@ impl Disk for FsDisk {
     }
 
     fn remove(&mut self, name: &str) -> io::Result<()> {
-        self.check_writable()?;
-        fs::remove_file(self.path(name))
+        if self.has_writable_directory()? { fs::remove_file(self.path(name)) } else { Ok(()) }
     }
 
     fn list(&self) -> io::Result<Vec<String>> {
@@ -188,7 +215,9 @@ impl Disk for FsDisk {
     }
 
     fn sync_directory(&mut self) -> io::Result<()> {
-        self.check_writable()?;
+        if !self.has_writable_directory()? {
+            return Ok(());
+        }
         sync_directory(&self.opened.read().unwrap_or_else(PoisonError::into_inner).handle)
     }
 
@@ -209,6 +238,31 @@ impl Disk for FsDisk {
             Ok(_) => Err(io::Error::other("another directory or volume is in its place")),
             Err(_) => Err(io::Error::other("it was moved, or its volume was unmounted")),
         }
+    }
+
+    fn set_aside(&mut self, folder: &str, files: &[(&str, &str)]) -> io::Result<()> {
+        self.check_writable()?;
+
+        let unfinished = self.path(&format!("{folder}{TEMPORARY_SUFFIX}"));
+        if unfinished.exists() {
+            fs::remove_dir_all(&unfinished)?;
+        }
+        DirBuilder::new().mode(0o700).create(&unfinished)?;
+
+        // Copies may have filled the disk. If they remain, the next attempt removes them.
+        let kept = files.iter().try_for_each(|(here, there)| link_or_copy(&self.path(here), &unfinished.join(there)));
+        kept.inspect_err(|_| drop(fs::remove_dir_all(&unfinished)))?;
+        sync_directory(&File::open(&unfinished)?)?;
+
+        fs::rename(unfinished, self.path(folder))?;
+        self.sync_directory()
+    }
+
+    fn folders_set_aside(&self) -> Vec<String> {
+        let mut names = self.list().unwrap_or_default();
+        names.retain(|name| name.starts_with(FOLDER_PREFIX) && !name.ends_with(TEMPORARY_SUFFIX));
+        names.sort();
+        names
     }
 
     fn block_bytes(&self) -> u64 {

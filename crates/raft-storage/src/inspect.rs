@@ -24,7 +24,7 @@ use crate::log::replay::ReplayedLog;
 use crate::log::salvage::{MAX_POSSIBLE_INDEX, SalvagedLog};
 use crate::log::segment;
 use crate::log::stream::{LOADED_BYTES, LogStream};
-use crate::outdated;
+use crate::marks::{self, Mark};
 use crate::snapshot::{DAMAGED_SUFFIX, Snapshots};
 
 /// What a stopped server's directory holds.
@@ -152,7 +152,7 @@ pub fn survey_from<D: Disk>(
     let slot = if_readable(hard_state::read(disk))?.flatten();
     let identity = find_identity(disk, slot, slot.is_none())?;
     // After a rollback, the hard state says nothing about how far the server had come.
-    let is_outdated = outdated::is_marked(&directory::list(disk)?);
+    let is_outdated = Mark::among(&directory::list(disk)?) == Some(Mark::Outdated);
     let slot = slot.filter(|_| !is_outdated);
 
     let formation = if_readable(formation::read(disk, identity))?.flatten();
@@ -254,8 +254,8 @@ pub fn verify<D: Disk>(mut disk: D, report: &mut dyn FnMut(&str)) -> Result<Veri
     if !is_there(formation::FILE.name) && (log.last > LogPosition::ORIGIN || !snapshots.is_empty()) {
         found.push(missing(disk, formation::FILE.name));
     }
-    if outdated::is_marked(&names) {
-        found.push(outdated::corruption(disk));
+    if Mark::among(&names) == Some(Mark::Outdated) {
+        found.push(marks::corruption(disk));
     }
     found.dedup();
     Ok(Verified {

@@ -37,10 +37,10 @@
 //! | module | what it does |
 //! |---|---|
 //! | `disk` | [`Disk`], the interface to the file system; `fs_disk` is a directory, `mem_disk` a disk for tests |
-//! | `identity_file`, `formation`, `hard_state`, `ballast`, `snapshot` | the files beside the log |
+//! | `identity_file`, `formation`, `hard_state`, `committed_file`, `marks`, `ballast`, `snapshot` | the files beside the log |
 //! | `log` | the log's format, writer and readers (table in `log/mod.rs`) |
 //! | `directory` | reads all files and checks them against each other |
-//! | `repair` | makes a corrupt directory usable again |
+//! | `repair`, `set_aside` | make a corrupt directory usable again, and keep what it gives up |
 //! | `retention` | how much compacted log stays on the disk |
 //! | `inspect` | what tools read of a stopped node |
 //! | `storage` | [`Storage`] opens a directory and writes to it |
@@ -63,6 +63,7 @@
 mod backup;
 mod ballast;
 mod codec;
+mod committed_file;
 mod configuration;
 #[cfg(unix)]
 mod direct;
@@ -80,14 +81,16 @@ mod inspect;
 #[cfg(unix)]
 mod lock;
 mod log;
+mod marks;
 pub mod mem_disk;
 #[cfg(unix)]
 mod new_cluster;
+mod notices;
 mod options;
-mod outdated;
 mod platform;
 mod repair;
 mod retention;
+mod set_aside;
 mod small_file;
 mod snapshot;
 mod storage;
@@ -114,10 +117,12 @@ pub use log::scrub::{ScrubOutcome, Scrubber};
 #[doc(hidden)]
 pub use log::stream::LogStream;
 pub use log::writer::MIN_SEGMENT_BYTES;
-pub use mem_disk::{MemDisk, Unsynced};
-pub use options::{Options, RandomSource};
 #[doc(hidden)]
-pub use outdated::{mark_outdated, renounce_identity};
+pub use marks::{Mark, renounce_identity};
+pub use mem_disk::{MemDisk, Unsynced};
+#[doc(hidden)]
+pub use notices::Notices;
+pub use options::{Options, RandomSource};
 pub use repair::discard_snapshot;
 #[doc(hidden)]
 pub use retention::Retention;

@@ -12,7 +12,7 @@
 //! remain until the log is up to date again: other servers may miss what is intact in them.
 //!
 //! Without its hard state, a server does not know its votes. So its disk no longer counts as the member's (rule 2): it
-//! gets a new disk ID, and rejoins the cluster named by `formation` as a learner.
+//! gets a new disk ID, and rejoins the cluster named by `formation` as a learner. Its former files are set aside.
 
 use raft_core::{Configuration, DiskId, HardState, Incarnation, LogPosition, Term};
 
@@ -29,7 +29,7 @@ use crate::log::segment::{LogEnd, SegmentHeader, Unit};
 use crate::options::Options;
 use crate::small_file::{remove_if_no_room, sync_names};
 use crate::snapshot::{self, DAMAGED_SUFFIX, Snapshots};
-use crate::{ballast, identity_file, outdated};
+use crate::{ballast, identity_file, marks, set_aside};
 
 /// How often a directory is read until it is readable: twice for each kind of file that can be corrupt.
 const MAX_READINGS: usize = 8;
@@ -127,7 +127,7 @@ fn repair_log<D: Disk>(
     let floor = hard_state.floor.max(Some(had)).filter(|floor| *floor > last && floor.term > Term(0));
     HardStateFile::open(disk, slot)?.write_floor(floor)?;
     // Before the new log has its name: the two would look like a log that continues after the snapshot.
-    set_aside(disk, corrupt)?;
+    label_as_damaged(disk, corrupt)?;
     let start = LogEnd { batch: salvaged.last_batch, chain: 0, last_index: covered.index };
     let number = last_there.max(last_segment) + 2;
     let (segment_id, unit) = ((options.random)(), Unit::on(disk, slot.feature_level));
@@ -173,18 +173,18 @@ fn reinitialise<D: Disk>(
         let what = "term and vote are lost, and the cluster is unknown; start the node with an empty directory";
         return Err(corrupt(disk.describe(hard_state::FILE_NAME), 0, what));
     };
-    HardStateFile::remove(disk)?;
+
     let names = directory::list(disk)?;
-    if outdated::is_marked(&names) {
-        outdated::unmark(disk)?;
-    }
+    set_aside::keep(disk, &names, salvaged)?;
+    HardStateFile::remove(disk)?;
+    marks::remove_all(disk, &names)?;
 
     let snapshots: Vec<String> = names.into_iter().filter(|name| snapshot::is_snapshot(name)).collect();
     let number = salvaged.last_segment + 2;
     let start = LogEnd { batch: salvaged.last_batch, ..LogEnd::default() };
     let header = SegmentHeader { identity, segment_id: (options.random)(), unit: Unit::Sector, number, start };
     create_segment(disk, header, options.segment_size_bytes, &[])?;
-    set_aside(disk, &snapshots)?;
+    label_as_damaged(disk, &snapshots)?;
     formation::write(disk, identity, &Formation { cluster, configuration: Configuration::default(), formed: true })?;
     identity_file::write(disk, identity)?;
     let covered = snapshot::covered_by(&snapshots);
@@ -199,7 +199,7 @@ fn reinitialise<D: Disk>(
     Ok(())
 }
 
-fn set_aside<D: Disk>(disk: &mut D, names: &[String]) -> Result<(), WriteError> {
+fn label_as_damaged<D: Disk>(disk: &mut D, names: &[String]) -> Result<(), WriteError> {
     for name in names {
         disk.rename(name, &format!("{name}{DAMAGED_SUFFIX}")).map_err(cannot_write("rename", disk.describe(name)))?;
     }

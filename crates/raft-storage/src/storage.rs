@@ -20,13 +20,14 @@ use crate::log::recovery::TornTail;
 use crate::log::salvage::SalvagedLog;
 use crate::log::segment;
 use crate::log::writer::{LogWriter, WriterContext};
+use crate::marks::Mark;
+use crate::notices::Notices;
 use crate::options::{Options, RandomSource};
-use crate::outdated;
 use crate::retention::Retention;
 use crate::small_file::{TEMPORARY_SUFFIX, remove_file, sync_names};
 use crate::snapshot::{self, DAMAGED_SUFFIX, Snapshots};
 use crate::voted_disk::VotedDisks;
-use crate::{identity_file, repair};
+use crate::{committed_file, identity_file, repair};
 
 /// The contents of a directory when it was opened. All of it is durable.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -71,7 +72,10 @@ pub struct Storage<D: Disk> {
     ballast: Ballast,
     retention: Retention,
     expected: Expected,
-    is_outdated: bool,
+    mark: Option<Mark>,
+    notices: Notices,
+    /// What the file `committed` says.
+    recorded_commit: LogPosition,
     is_always_aligned: bool,
     /// After a failed write the on-disk state is unknown, so every later call fails (F1).
     has_failed: bool,
@@ -165,6 +169,12 @@ impl<D: Disk> Storage<D> {
         };
         let covered = recovered.snapshot.as_ref().map_or(recovered.base, |snapshot| snapshot.last);
         let expected = Expected::after(&disk, covered.index);
+
+        let recorded_commit = committed_file::read(&mut disk, identity).unwrap_or_default();
+        let notices = Notices::default();
+        notices.set_committed(recorded_commit);
+        notices.set_folders_set_aside(disk.folders_set_aside());
+
         let mut storage = Self {
             disk,
             identity,
@@ -176,7 +186,9 @@ impl<D: Disk> Storage<D> {
             ballast: Ballast::new(segment_size_bytes),
             retention: Retention::default(),
             expected,
-            is_outdated: outdated::is_marked(&names),
+            mark: Mark::among(&names),
+            notices,
+            recorded_commit,
             is_always_aligned: false,
             has_failed: false,
         };
@@ -339,10 +351,27 @@ impl<D: Disk> Storage<D> {
         self.growing(Self::renew_small_files)
     }
 
-    /// Whether the directory was [marked as outdated](crate::mark_outdated) before it was opened.
+    /// The mark that the directory had when it was opened.
     #[doc(hidden)]
-    pub const fn is_outdated(&self) -> bool {
-        self.is_outdated
+    pub const fn mark(&self) -> Option<Mark> {
+        self.mark
+    }
+
+    /// Returns what it shares with its server.
+    #[doc(hidden)]
+    pub fn notices(&self) -> Notices {
+        self.notices.clone()
+    }
+
+    /// Writes down the latest entry that the server has reported as committed.
+    #[doc(hidden)]
+    pub fn record_commit(&mut self) {
+        let committed = self.notices.committed();
+        let is_due = committed != self.recorded_commit;
+
+        if is_due && committed_file::write(&mut self.disk, self.identity, committed).is_ok() {
+            self.recorded_commit = committed;
+        }
     }
 
     fn renew_small_files(&mut self) -> Result<(), WriteError> {
@@ -442,8 +471,10 @@ impl<D: Disk> Storage<D> {
         self.has_failed = !matches!(changed, Ok(()) | Err(WriteError::NoSpace { .. }));
 
         // A directory that is no longer in its place explains the failure better.
-        if self.has_failed {
-            self.reclaim()?;
+        if self.has_failed
+            && let Err(replaced @ WriteError::Replaced { .. }) = self.reclaim()
+        {
+            return Err(replaced);
         }
         changed
     }

@@ -98,6 +98,14 @@ impl Disk for SimDisk {
         self.inner.sync_directory()
     }
 
+    fn set_aside(&mut self, folder: &str, files: &[(&str, &str)]) -> io::Result<()> {
+        self.inner.set_aside(folder, files)
+    }
+
+    fn folders_set_aside(&self) -> Vec<String> {
+        self.inner.folders_set_aside()
+    }
+
     fn block_bytes(&self) -> u64 {
         self.inner.block_bytes()
     }

@@ -123,6 +123,11 @@ const fn is_warning(event: &NodeEvent) -> bool {
         | NodeEvent::FileLost { .. }
         | NodeEvent::FilesForbidden { .. }
         | NodeEvent::DiskOutdated { .. }
+        | NodeEvent::PeerOutdated { .. }
+        | NodeEvent::Forked { .. }
+        | NodeEvent::ClusterCopied { .. }
+        | NodeEvent::FilesSetAside { .. }
+        | NodeEvent::DirectoryLost { .. }
         | NodeEvent::DamageFound { .. }
         | NodeEvent::DamageMended { .. }
         | NodeEvent::SnapshotNotTaken { .. }

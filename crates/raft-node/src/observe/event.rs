@@ -140,6 +140,35 @@ pub enum NodeEvent {
         /// What it has heard.
         evidence: String,
     },
+    /// A member of an earlier release seems to have forgotten something, and cannot notice that itself.
+    PeerOutdated {
+        /// The member.
+        peer: NodeId,
+    },
+    /// The leader has another history. The node no longer votes or acknowledges, and keeps all its data.
+    Forked {
+        /// The leader.
+        leader: NodeId,
+        /// An entry of its log that cannot be in this node's.
+        position: LogPosition,
+    },
+    /// A member runs at its configured address, and a copy of it at the listed one. The node opens no links.
+    ClusterCopied {
+        /// The member.
+        peer: NodeId,
+        /// Those two addresses.
+        addresses: [String; 2],
+    },
+    /// The data directory holds files that the node has given up.
+    FilesSetAside {
+        /// The folder in it.
+        folder: String,
+    },
+    /// The data directory was deleted, and cannot be created again. The node waits as it does for space.
+    DirectoryLost {
+        /// Why not.
+        reason: String,
+    },
     /// The disk is full: writes are rejected.
     DiskFull,
     /// The disk has space again.
@@ -336,6 +365,11 @@ impl std::fmt::Display for NodeEvent {
             Self::FilesForbidden { path } => write!(f, "the node may no longer open the files in {path}, and will stop when it needs a new one; restore their owner and permissions"),
             Self::FilesIntact => f.write_str("the data directory is complete again"),
             Self::DiskOutdated { witness, evidence } => write!(f, "{witness} knows that {evidence}: {}", Trouble::DiskOutdated),
+            Self::PeerOutdated { peer } => write!(f, "{peer} has less than it had, as if it was rolled back, and its release cannot notice that; if it does not catch up, stop it and start it with an empty data directory"),
+            Self::Forked { leader, position } => write!(f, "ALARM: {leader} leads with entry {position}: {}", Trouble::Forked),
+            Self::ClusterCopied { peer, addresses: [configured, listed] } => write!(f, "ALARM: {peer} runs both at {configured} and at {listed}: {}", Trouble::ClusterCopied),
+            Self::FilesSetAside { folder } => write!(f, "the data of a former disk is set aside in the folder {folder} of the data directory; delete that once no write is missed"),
+            Self::DirectoryLost { reason } => write!(f, "{reason}; do not stop the node, which has its data in memory: create an empty directory for its user, and it writes all files again"),
             Self::DiskFull => f.write_str(
                 "disk full: rejecting writes until the ballast file fits again; free some space, no restart needed",
             ),

@@ -31,6 +31,10 @@ pub enum Trouble {
     BehindLeader(Duration),
     /// All commands of its clients have failed for so long, the last one for this reason.
     CommandsFail(Duration, Failure),
+    /// The leader's log contradicts entries that it has committed.
+    Forked,
+    /// It belongs to a copy of a cluster whose original is running.
+    ClusterCopied,
 }
 
 impl fmt::Display for Trouble {
@@ -52,6 +56,14 @@ impl fmt::Display for Trouble {
             Self::DiskOutdated => f.write_str(
                 "the data directory was rolled back or is an old copy, so the node does not vote, and rejoins as a new \
                  disk once there is a leader; start all other members, or stop this node if it is a clone",
+            ),
+            Self::Forked => f.write_str(
+                "the leader's log contradicts writes that were committed here, as after most disks were rolled back, so \
+                 the node takes no part; keep its data directory, and choose a history (docs/operate/disk-faults.md)",
+            ),
+            Self::ClusterCopied => f.write_str(
+                "the node belongs to a copy of a running cluster, so it takes no part; stop the copy, and create it from \
+                 a backup, which gives it an ID of its own",
             ),
             Self::StatesDiffer => f.write_str(
                 "the nodes have different states, so reads are refused and the feature level stays; after an upgrade, roll back and \

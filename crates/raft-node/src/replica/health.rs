@@ -132,8 +132,10 @@ impl<M: StateMachine, W> Replica<M, W> {
         // No leader speaks to a new disk before it has been admitted, which is no reason for a recovery.
         let is_rejoining = self.raft().is_some_and(is_unconfigured);
 
-        if self.witness.is_outdated() {
-            Some(Trouble::DiskOutdated)
+        if let Some(trouble) = self.witness.trouble() {
+            Some(trouble)
+        } else if self.membership.is_in_copied_cluster() {
+            Some(Trouble::ClusterCopied)
         } else if self.is_restoring() {
             Some(Trouble::Restoring)
         } else if self.is_recovering() && self.leader().is_none() && !is_rejoining {

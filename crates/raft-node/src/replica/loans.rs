@@ -70,6 +70,11 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.loans.flaw.as_ref().map(|(_, reason)| reason.as_str())
     }
 
+    /// Why the last attempt to take a snapshot has failed, if it has.
+    pub(crate) fn snapshot_failure(&self) -> Option<&str> {
+        self.snapshots.failure.as_deref()
+    }
+
     /// Fails if a copy of the state at `covers` would not survive. A later state gets a new chance at once.
     pub(super) fn check_copy(&mut self, covers: LogIndex) -> Result<(), Failure> {
         match self.loans.flaw {

@@ -18,6 +18,7 @@ mod evicted;
 mod formation;
 mod founding;
 mod health;
+mod history;
 mod hold;
 mod inputs;
 mod lag;
@@ -60,6 +61,7 @@ pub(crate) use self::formation::TERM_JUMP;
 pub use self::formation::{CLAIM_WAIT, Claim, claim_wait};
 use self::formation::{Contest, Forming};
 use self::health::Health;
+use self::history::History;
 pub use self::hold::LeadershipHold;
 pub use self::inputs::{Completion, PeerEvent, Request};
 use self::large_replies::LargeReplies;
@@ -168,6 +170,7 @@ pub struct Replica<M: StateMachine, W> {
     succession: Succession,
     health: Health,
     pub(crate) witness: Witness,
+    history: History,
     /// Tells the storage which disks this server's votes are for.
     voted_disks: Option<VotedDisks>,
     /// How much more work may be applied in this iteration.
@@ -325,6 +328,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.shared.apply_lag.observe(now, self.shared.applied, commit);
 
         self.witness.note_commits(&self.shared);
+        self.history.note_commits(&self.shared);
         self.membership.log_state(&mut self.shared);
         self.answer_requests();
 

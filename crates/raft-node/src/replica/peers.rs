@@ -142,14 +142,19 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     fn handle_raft_message(&mut self, from: PeerIdentity, message: Message) {
-        if !self.witness.admits(&self.shared, from, &message.body) {
+        let contradiction = self.shared.raft().and_then(|raft| self.history.contradiction(raft, &message));
+        if let Some(position) = contradiction.filter(|_| self.shared.is_member(from)) {
+            self.witness.handle_fork(&mut self.shared, from.id, position);
+        }
+
+        if !self.witness.admits(&self.shared, from, &message) {
             return;
         }
         if let Body::AppendEntries { commit, .. } = message.body {
             self.catch_ups.note_leader_log(message.term, commit);
         }
 
-        self.witness.note_message(&self.shared, from, &message);
+        self.witness.note_message(&mut self.shared, from, &message);
         let PeerIdentity { id, disk, incarnation } = from;
         self.shared.step(Input::Message { from: id, disk, incarnation, message });
     }

@@ -80,6 +80,7 @@ impl Scrubbing {
             FileCheck::Inconclusive => return false,
             FileCheck::Intact => NodeEvent::FilesIntact,
             FileCheck::Forbidden(path) => NodeEvent::FilesForbidden { path: path.clone() },
+            FileCheck::NoDirectory(reason) => NodeEvent::DirectoryLost { reason: reason.clone() },
             FileCheck::Restored(path) | FileCheck::Lost(path) => NodeEvent::FileLost { path: path.clone() },
         };
         let is_lost = matches!(check, FileCheck::Lost(_));

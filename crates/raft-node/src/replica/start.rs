@@ -9,6 +9,7 @@ use super::disk_full::DiskFull;
 use super::evicted::Evicted;
 use super::formation::{Contest, Forming};
 use super::health::Health;
+use super::history::History;
 use super::large_replies::LargeReplies;
 use super::leader_changes::LeaderChanges;
 use super::loans::Loans;
@@ -102,6 +103,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             succession: Succession::default(),
             health: Health::default(),
             witness: Witness::default(),
+            history: History::default(),
             voted_disks: None,
             apply_budget: APPLY_BUDGET,
             stopwatch: None,
@@ -119,6 +121,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.slice_effort = settings.slice_effort.unwrap_or(self.slice_effort);
         self.use_priority(settings.leader_priority);
         self.keep_log(storage.retention(), settings.kept_log_bytes);
+        self.history = History::restore(&self.shared, storage.notices());
 
         self.membership.set_accepts_plaintext(settings.accepts_plaintext);
         if let Some(address) = settings.client_address {
@@ -127,6 +130,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         if settings.node.advertise_peer.is_some() {
             self.membership.advertise(settings.peer_address);
         }
+        self.membership.begin_copy_check(&self.shared);
 
         if settings.waits_for_claims
             && let Some(forming) = &mut self.forming
@@ -146,8 +150,12 @@ impl<M: StateMachine, W> Replica<M, W> {
             self.shared.events.push(NodeEvent::DamageMended { damage, floor });
         }
 
-        if storage.is_outdated() {
-            self.witness.note_outdated();
+        for folder in storage.notices().folders_set_aside() {
+            self.shared.events.push(NodeEvent::FilesSetAside { folder });
+        }
+
+        if let Some(mark) = storage.mark() {
+            self.witness.note_mark(mark);
         }
         if !storage.has_space() {
             self.handle_disk_done(DiskCompletion::Full, None);

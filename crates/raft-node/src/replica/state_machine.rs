@@ -7,7 +7,7 @@ use raft_core::{Body, Entry, Input, Instant, LogIndex, LogPosition, Message, Nod
 
 use super::shared::Formed;
 use super::state_check::{Finding, Versions};
-use super::{REPLY_BYTES_PER_EFFORT, Replica, snapshot};
+use super::{REPLY_BYTES_PER_EFFORT, Replica};
 use crate::disk::jobs::{SnapshotDone, SnapshotJob};
 use crate::machine::StateMachine;
 use crate::machine::any_typed::Purpose;
@@ -124,14 +124,15 @@ impl<M: StateMachine, W> Replica<M, W> {
     /// A lease read returned the latest state if this still returns the term of [`Replica::use_lease`] after the read,
     /// by a clock that is read again: the process may be suspended between any two steps.
     pub fn lease(&self, now: Instant) -> Option<Term> {
-        let raft = self.shared.raft().filter(|_| self.shared.is_state_usable() && !self.state_check.is_disputed())?;
+        let is_in_doubt = self.state_check.is_disputed() || self.witness.is_silent();
+        let raft = self.shared.raft().filter(|_| self.shared.is_state_usable() && !is_in_doubt)?;
         raft.lease_until().filter(|until| now < *until).map(|_| raft.term())
     }
 
     /// Until when the lease shows that the state machine has all that is committed, unless a later iteration says otherwise.
     pub(crate) fn up_to_date_until(&self) -> Option<Instant> {
         let is_applied = self.shared.is_state_usable() && !self.shared.has_more_to_apply();
-        self.shared.raft()?.lease_until().filter(|_| is_applied)
+        self.shared.raft()?.lease_until().filter(|_| is_applied && !self.witness.is_silent())
     }
 
     /// Has the next flush renew the lease, if that is due.
@@ -277,7 +278,7 @@ impl<M: StateMachine, W> Replica<M, W> {
                 self.handle_new_snapshot();
             }
             SnapshotDone::NotTaken { reason } => {
-                self.snapshots.handle_not_taken(shared);
+                self.snapshots.handle_not_taken(shared, &reason);
                 shared.events.push(NodeEvent::SnapshotNotTaken { reason });
                 self.disk_full.handle_no_snapshot(shared);
                 self.log_copies.handle_no_snapshot(shared);
@@ -307,7 +308,7 @@ impl<M: StateMachine, W> Replica<M, W> {
                 }
             }
             SnapshotDone::StateRead { reader, last, piece } => {
-                snapshot::copy::handle_state_read(shared, reader, last, piece);
+                self.snapshots.handle_state_read(shared, reader, last, piece);
             }
             SnapshotDone::Restored { last, machine } => self.handle_restored(last, machine),
         }

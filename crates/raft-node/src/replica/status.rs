@@ -93,7 +93,12 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     pub(crate) fn must_renounce_disk(&self) -> bool {
-        self.witness.must_renounce(&self.shared)
+        self.witness.must_renounce()
+    }
+
+    /// The folders in its data directory that hold what it has given up.
+    pub(crate) fn folders_set_aside(&self) -> Vec<String> {
+        self.history.notices.folders_set_aside()
     }
 
     /// The incarnation: which start of its data directory this is.

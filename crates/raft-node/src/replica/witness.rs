@@ -5,8 +5,8 @@
 //! precedes all its requests, and once a second. The server on that disk compares. What a disk holds only grows, so a late
 //! message never makes a sound disk look outdated.
 //!
-//! An outdated server takes no part in the protocol. It keeps its data until it hears a leader, which proves that the
-//! cluster can do without it. Then it gives up its disk ID, and rejoins as a learner (rule 2).
+//! An outdated server takes no part in the protocol. Once a leader has kept its majority without it, it gives up its disk ID,
+//! sets its files aside, and rejoins as a learner (rule 2). A server whose `history` contradicts the leader's never does that.
 //!
 //! A copy that runs beside its original may have forgotten nothing yet. The member is the process that this server's own
 //! link reaches, and the handshake rejects the other.
@@ -18,10 +18,12 @@ use raft_core::{
     AppendResult, Body, DiskId, Instant, LogIndex, LogPosition, Message, NodeId, PeerIdentity, Raft, Term, VoteDecision,
 };
 use raft_net::{Announcement, Promises};
+use raft_storage::Mark;
 
 use super::shared::Shared;
 use crate::messages::extension::Extension;
 use crate::observe::event::NodeEvent;
+use crate::observe::trouble::Trouble;
 
 const TESTIFY_INTERVAL: Duration = Duration::from_secs(1);
 /// More than a cluster has members and joining nodes.
@@ -31,8 +33,8 @@ const MAX_DISKS: usize = 256;
 pub(crate) struct Witness {
     disks: BTreeMap<(NodeId, DiskId), Witnessed>,
     standing: Standing,
-    /// Whether the disk was found to be outdated, and the driver has not been asked to mark it yet.
-    is_mark_due: bool,
+    /// What the driver has not been asked to put on the disk yet.
+    due_mark: Option<Mark>,
     testify_at: Instant,
 }
 
@@ -48,6 +50,28 @@ pub(crate) struct Witnessed {
     announced: Option<u64>,
     /// The term and the index of its last acknowledgement, until that is committed.
     acknowledged: Option<(Term, LogIndex)>,
+    /// Its incarnation when it last stored more.
+    stored_by: u64,
+    /// Whether this link's process was reported as outdated.
+    is_reported: bool,
+}
+
+impl Witnessed {
+    fn note_stored(&mut self, stored: (u64, u64)) {
+        if stored > self.promises.stored {
+            self.promises.stored = stored;
+            self.stored_by = self.promises.incarnation;
+        }
+    }
+
+    /// Whether a message suggests that the disk was rolled back, although its server is too old to compare.
+    fn seems_outdated(&self, from: PeerIdentity, body: &Body) -> bool {
+        let lacks_entries = matches!(body, Body::AppendEntriesReply(AppendResult::Mismatch { hint, .. })
+            if hint.index.0 < self.promises.stored.1 && from.incarnation.0 <= self.stored_by);
+        let lacks_starts = from.incarnation.0 < self.promises.incarnation;
+
+        self.announced.is_none() && self.reached == Some(from) && (lacks_entries || lacks_starts)
+    }
 }
 
 /// What is known of this server's own disk.
@@ -55,9 +79,11 @@ pub(crate) struct Witnessed {
 enum Standing {
     #[default]
     Sound,
-    Outdated,
-    /// Outdated, and the others have a leader.
+    /// With the term of the latest leader, and since when that is heard.
+    Outdated(Option<(Term, Instant)>),
+    /// Outdated, and the others have a leader with a majority.
     Dispensable,
+    Forked,
 }
 
 impl Witness {
@@ -65,22 +91,55 @@ impl Witness {
         self.disks.iter().map(|(disk, witnessed)| (*disk, *witnessed))
     }
 
-    pub(super) fn is_outdated(&self) -> bool {
+    /// Whether this server takes no part in the protocol.
+    pub(super) fn is_silent(&self) -> bool {
         self.standing != Standing::Sound
     }
 
-    pub(super) const fn note_outdated(&mut self) {
-        self.standing = Standing::Outdated;
+    pub(super) const fn trouble(&self) -> Option<Trouble> {
+        match self.standing {
+            Standing::Sound => None,
+            Standing::Outdated(_) | Standing::Dispensable => Some(Trouble::DiskOutdated),
+            Standing::Forked => Some(Trouble::Forked),
+        }
     }
 
-    pub(crate) fn take_due_mark(&mut self) -> bool {
-        std::mem::take(&mut self.is_mark_due)
+    pub(super) const fn note_mark(&mut self, mark: Mark) {
+        self.standing = match mark {
+            Mark::Outdated => Standing::Outdated(None),
+            Mark::Forked => Standing::Forked,
+        };
     }
 
-    /// Whether this server must stop, and return with a new disk ID. An outdated leader cannot wait: it would go on
-    /// serving its clients.
-    pub(super) fn must_renounce(&self, shared: &Shared) -> bool {
-        self.standing == Standing::Dispensable || (self.is_outdated() && shared.is_leader())
+    pub(crate) const fn take_due_mark(&mut self) -> Option<Mark> {
+        self.due_mark.take()
+    }
+
+    /// Whether this server must stop, and return with a new disk ID.
+    pub(super) fn must_renounce(&self) -> bool {
+        self.standing == Standing::Dispensable
+    }
+
+    /// Handles the proof that `leader` has another history, by its entry at `position`.
+    pub(super) fn handle_fork(&mut self, shared: &mut Shared, leader: NodeId, position: LogPosition) {
+        if self.standing != Standing::Forked {
+            self.note_mark(Mark::Forked);
+            self.due_mark = Some(Mark::Forked);
+            shared.events.push(NodeEvent::Forked { leader, position });
+        }
+    }
+
+    /// A leader steps down within the maximum election timeout unless a majority responds (§6.2), and this server does not.
+    fn handle_heartbeat(&mut self, shared: &Shared, term: Term) {
+        let Standing::Outdated(heard) = &mut self.standing else { return };
+        if heard.is_none_or(|(known, _)| known < term) {
+            *heard = Some((term, shared.now));
+        }
+
+        let proof = 2 * shared.config.protocol.election_timeout_max;
+        if heard.is_some_and(|(known, since)| known == term && shared.now.since(since) >= proof) {
+            self.standing = Standing::Dispensable;
+        }
     }
 
     // --- links ---------------------------------------------------------------------------------------------------
@@ -103,6 +162,7 @@ impl Witness {
         let witnessed = self.disks.entry((process.id, process.disk)).or_default();
         witnessed.linked = witnessed.announced;
         witnessed.reached = Some(process);
+        witnessed.is_reported = false;
     }
 
     pub(super) fn handle_link_down(&mut self, peer: NodeId) {
@@ -114,10 +174,10 @@ impl Witness {
     // --- what others have promised -------------------------------------------------------------------------------
 
     /// Whether the protocol may handle a message.
-    pub(super) fn admits(&mut self, shared: &Shared, from: PeerIdentity, body: &Body) -> bool {
-        if self.is_outdated() {
+    pub(super) fn admits(&mut self, shared: &Shared, from: PeerIdentity, Message { term, body }: &Message) -> bool {
+        if self.is_silent() {
             if matches!(body, Body::Heartbeat { .. }) && shared.formed.is_some() {
-                self.standing = Standing::Dispensable;
+                self.handle_heartbeat(shared, *term);
             }
             return false;
         }
@@ -129,8 +189,13 @@ impl Witness {
     }
 
     /// Notes the term, the vote and the entries that a message names, which are durable at its sender (rule 1).
-    pub(super) fn note_message(&mut self, shared: &Shared, from: PeerIdentity, Message { term, body }: &Message) {
-        let Some(Witnessed { promises, acknowledged, .. }) = self.disks.get_mut(&(from.id, from.disk)) else { return };
+    pub(super) fn note_message(&mut self, shared: &mut Shared, from: PeerIdentity, Message { term, body }: &Message) {
+        let Some(witnessed) = self.disks.get_mut(&(from.id, from.disk)) else { return };
+        if witnessed.seems_outdated(from, body) && !std::mem::replace(&mut witnessed.is_reported, true) {
+            shared.events.push(NodeEvent::PeerOutdated { peer: from.id });
+        }
+
+        let Witnessed { promises, acknowledged, .. } = witnessed;
         if from.incarnation.0 < promises.incarnation {
             return;
         }
@@ -158,20 +223,20 @@ impl Witness {
     pub(super) fn note_commits(&mut self, shared: &Shared) {
         let Some(raft) = shared.raft() else { return };
 
-        for Witnessed { promises, acknowledged, .. } in self.disks.values_mut() {
-            let Some((term, index)) = *acknowledged else { continue };
+        for witnessed in self.disks.values_mut() {
+            let Some((term, index)) = witnessed.acknowledged else { continue };
             if term == raft.term() && shared.is_leader() {
-                promises.stored = promises.stored.max(committed_up_to(raft, index));
+                witnessed.note_stored(committed_up_to(raft, index));
             }
             if term != raft.term() || index <= raft.commit_index() {
-                *acknowledged = None;
+                witnessed.acknowledged = None;
             }
         }
     }
 
     pub(super) fn note_stored(&mut self, from: PeerIdentity, stored: (u64, u64)) {
-        if let Some(Witnessed { promises, .. }) = self.disks.get_mut(&(from.id, from.disk)) {
-            promises.stored = promises.stored.max(stored);
+        if let Some(witnessed) = self.disks.get_mut(&(from.id, from.disk)) {
+            witnessed.note_stored(stored);
         }
     }
 
@@ -190,13 +255,13 @@ impl Witness {
     // --- what this disk has promised -----------------------------------------------------------------------------
 
     pub(super) fn compare(&mut self, shared: &mut Shared, witness: NodeId, disk: DiskId, promises: Promises) {
-        if disk != shared.config.disk || self.is_outdated() {
+        if disk != shared.config.disk || self.is_silent() {
             return;
         }
 
         if let Some(evidence) = forgotten(shared, promises) {
-            self.note_outdated();
-            self.is_mark_due = true;
+            self.note_mark(Mark::Outdated);
+            self.due_mark = Some(Mark::Outdated);
             shared.events.push(NodeEvent::DiskOutdated { witness, evidence });
         }
     }

@@ -289,6 +289,11 @@ impl<M: StateMachine, W> Access<'_, M, W> {
         self.replica.trouble()
     }
 
+    /// The folders in its data directory that hold what it has given up.
+    pub fn folders_set_aside(&self) -> Vec<String> {
+        self.replica.folders_set_aside()
+    }
+
     /// For how long this server has known no leader. For `kv-service`; not covered by the compatibility promise.
     #[doc(hidden)]
     pub fn time_without_leader(&self) -> Option<Duration> {
@@ -297,7 +302,7 @@ impl<M: StateMachine, W> Access<'_, M, W> {
 
     /// Why the state of a typed machine can have no snapshot, if it cannot.
     pub fn snapshot_flaw(&self) -> Option<&str> {
-        self.replica.snapshot_flaw()
+        self.replica.snapshot_flaw().or(self.replica.snapshot_failure())
     }
 
     /// For how long nothing has been committed, once that is too long.

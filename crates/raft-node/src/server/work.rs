@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use raft_core::NodeId;
+use raft_storage::Mark;
 
 use super::service::Replies;
 use crate::disk::jobs::{DiskJob, MachineJob, SnapshotJob};
@@ -36,8 +37,8 @@ pub struct Work<M> {
     pub machine_jobs: Vec<MachineJob>,
     /// Reads of evicted entries, which may finish in any order.
     pub log_reads: Vec<LogRead>,
-    /// Whether to call [`raft_storage::mark_outdated`] at once. It must not queue behind jobs that wait for space.
-    pub marks_disk: bool,
+    /// A mark to put on the disk at once. It must not queue behind jobs that wait for space.
+    pub mark: Option<Mark>,
 
     /// Frames for clients, and connections to close.
     pub replies: Replies,
@@ -81,7 +82,7 @@ impl<M> Work<M> {
             snapshot_jobs: Vec::new(),
             machine_jobs: Vec::new(),
             log_reads: Vec::new(),
-            marks_disk: false,
+            mark: None,
             replies: Replies::default(),
             events: Vec::new(),
             next: Next::Drain,
@@ -100,7 +101,7 @@ impl<M> Work<M> {
             snapshot_jobs,
             machine_jobs,
             log_reads,
-            marks_disk,
+            mark,
             replies,
             events,
             next: _,
@@ -109,7 +110,7 @@ impl<M> Work<M> {
         let has_nothing_for_peers = links.is_none() && messages.is_empty() && inquiries.is_empty() && search.is_none();
         let has_no_jobs = disk_jobs.is_empty() && snapshot_jobs.is_empty() && machine_jobs.is_empty();
         let has_no_replies = replies.frames.is_empty() && replies.closed.is_empty();
-        let has_nothing_for_disk = has_no_jobs && log_reads.is_empty() && !marks_disk;
+        let has_nothing_for_disk = has_no_jobs && log_reads.is_empty() && mark.is_none();
 
         has_nothing_for_peers && has_nothing_for_disk && has_no_replies && events.is_empty()
     }

@@ -46,6 +46,8 @@ pub(crate) struct Lists {
     pub(crate) advertised: BTreeMap<NodeId, String>,
     pub(crate) stopwatch: Option<fn() -> std::time::Instant>,
     pub(crate) leader_priority: Option<u8>,
+    /// Whether a server may stop to give up an outdated disk.
+    pub(crate) may_renounce: bool,
     /// Pending requests, and the servers that took them.
     pub(crate) waiting: BTreeMap<Request, NodeId>,
     pub(crate) outcomes: BTreeMap<Request, Outcome>,
@@ -97,6 +99,10 @@ impl Program for Lists {
 
     fn handle_crash(&mut self, _: Instant, id: NodeId) {
         self.waiting.retain(|_, at| *at != id);
+    }
+
+    fn handle_failure(&mut self, id: NodeId, error: raft_node::NodeError) {
+        assert!(self.may_renounce && matches!(error, raft_node::NodeError::DiskOutdated), "{id} has stopped: {error}");
     }
 }
 

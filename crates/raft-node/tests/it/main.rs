@@ -76,6 +76,7 @@ mod test_cluster;
 mod transfers;
 mod traps;
 mod trio;
+mod two_histories;
 mod typed;
 mod upgrades;
 

@@ -26,6 +26,9 @@ use crate::small_file::{remove_file, sync_names};
 /// The smallest size of a segment in bytes. Smaller settings count as this one.
 pub const MIN_SEGMENT_BYTES: u64 = 4096;
 
+/// More than the batches between two checks of the files. A program may never check them.
+const MAX_LANDMARKS: usize = 16_384;
+
 /// A change that a write makes to the log.
 enum Change<'a> {
     Restart(LogPosition),
@@ -84,8 +87,8 @@ pub(crate) struct LogWriter<F> {
     /// Whether the last batch may not be empty. Then an empty one is needed to prove it durable.
     is_unmarked: bool,
     batch: BatchBuilder,
-    /// Of the last batch that this process has written.
-    pub(crate) landmark: Option<Landmark>,
+    /// Of the latest batches, until the check of the files takes them.
+    pub(crate) landmarks: VecDeque<Landmark>,
 }
 
 impl<F: DiskFile> LogWriter<F> {
@@ -108,7 +111,7 @@ impl<F: DiskFile> LogWriter<F> {
             changes_done: 0,
             is_unmarked: log.is_unmarked,
             batch: BatchBuilder::default(),
-            landmark: None,
+            landmarks: VecDeque::new(),
         })
     }
 
@@ -299,7 +302,10 @@ impl<F: DiskFile> LogWriter<F> {
         self.segment.file.write_at(at, bytes).map_err(cannot_write("write", path.clone()))?;
         self.segment.file.sync_data().map_err(cannot_write("sync", path.clone()))?;
         let segment = self.segment.header.number;
-        self.landmark = bytes.first_chunk().map(|bytes| Landmark { segment, offset: at, bytes: *bytes });
+        if self.landmarks.len() == MAX_LANDMARKS {
+            self.landmarks.pop_front();
+        }
+        self.landmarks.extend(bytes.first_chunk().map(|bytes| Landmark { segment, offset: at, bytes: *bytes }));
         self.segment.end = at + size_bytes;
         self.end = LogEnd { batch: number, chain, last_index: self.last_index };
         if self.batch.restarts() {

@@ -43,6 +43,8 @@ struct State {
     durable_names: BTreeMap<Arc<str>, u64>,
     /// Files that have lost a name. They stay in memory until that is durable, and while they are open.
     unlinked: Vec<u64>,
+    /// What was set aside. Like links, it takes no space.
+    folders: BTreeMap<String, MemDisk>,
     fault: Option<Fault>,
     /// The most bytes that all files may have; `None` for no limit.
     capacity: Option<u64>,
@@ -194,6 +196,12 @@ impl MemDisk {
         copy
     }
 
+    /// Takes away the folders that were set aside, as an operator does.
+    #[doc(hidden)]
+    pub fn take_folders_set_aside(&self) -> Vec<Self> {
+        std::mem::take(&mut self.lock().folders).into_values().collect()
+    }
+
     fn open_file(&self, state: &State, id: u64) -> MemFile {
         let file = state.files.get(&id).expect("a name leads to a file");
         MemFile { disk: self.clone(), id, _handle: Arc::clone(&file.handle) }
@@ -330,6 +338,22 @@ impl Disk for MemDisk {
         state.count_call()?;
         state.sync_names();
         Ok(())
+    }
+
+    fn set_aside(&mut self, folder: &str, files: &[(&str, &str)]) -> io::Result<()> {
+        self.lock().count_call()?;
+
+        let copies = self.empty_twin();
+        for (here, there) in files {
+            copies.set_contents(there, self.contents(here).ok_or(io::ErrorKind::NotFound)?);
+        }
+
+        self.lock().folders.insert(folder.to_owned(), copies);
+        Ok(())
+    }
+
+    fn folders_set_aside(&self) -> Vec<String> {
+        self.lock().folders.keys().cloned().collect()
     }
 
     fn block_bytes(&self) -> u64 {

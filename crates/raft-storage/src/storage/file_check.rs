@@ -2,6 +2,8 @@
 //!
 //! A write to an open file succeeds whatever has become of its name, so only a look at the directory shows that. The server's
 //! memory is still right, so what is lost can be written again. Files that another server has written are never touched.
+//!
+//! Only names, sizes and contents count as proof. A new modification time merely makes the check read more.
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
@@ -10,12 +12,14 @@ use raft_core::LogIndex;
 
 use super::Storage;
 use crate::disk::{Disk, DiskFile, FileStamp};
-use crate::error::{OpenError, WriteError};
+use crate::error::{OpenError, WriteError, cannot_make_room};
 use crate::hard_state::{self, HardStateFile};
 use crate::log::segment;
 use crate::log::writer::Landmark;
 use crate::small_file::sync_names;
 use crate::{ballast, formation, identity_file, snapshot};
+
+const RECREATE: &str = "recreate";
 
 /// The result of [`Storage::check_files`]. A file that is named may be one of several.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,10 +30,20 @@ pub enum FileCheck {
     Inconclusive,
     /// This directory or file may no longer be opened.
     Forbidden(String),
+    /// The directory was deleted, and cannot be created again, for this reason. Until it can, the disk counts as full.
+    NoDirectory(String),
     /// This small file was lost, and has been written again.
     Restored(String),
     /// This file was lost, so the server must take a snapshot and rewrite its log. Every check says so until then.
     Lost(String),
+}
+
+/// What was done to files that nothing may write to.
+enum Change {
+    None,
+    /// Some have another time or inode, which a backup program can cause as well.
+    Touched,
+    Resized(String),
 }
 
 /// What the directory must hold besides the files that are open.
@@ -37,8 +51,8 @@ pub enum FileCheck {
 pub(super) struct Expected {
     /// The log relies on a snapshot up to here, or the server has started from one.
     snapshot: LogIndex,
-    /// The last batch at the previous check. If an old copy is written over a segment, later batches still arrive in it.
-    landmark: Option<Landmark>,
+    /// By segment, its last batch at the previous check. If an old copy is written over a segment, later batches still arrive in it.
+    landmarks: BTreeMap<u64, Landmark>,
     /// Of the identity, the snapshots and the complete segments at the previous check. Nothing may write to those.
     stamps: BTreeMap<String, FileStamp>,
     lost: Option<String>,
@@ -47,7 +61,7 @@ pub(super) struct Expected {
 impl Expected {
     pub(super) fn after<D: Disk>(disk: &D, snapshot: LogIndex) -> Self {
         let stamps = stamps(disk, []);
-        Self { snapshot, landmark: None, stamps, lost: None }
+        Self { snapshot, landmarks: BTreeMap::new(), stamps, lost: None }
     }
 
     pub(super) fn require_snapshot(&mut self, through: LogIndex) {
@@ -69,6 +83,7 @@ impl<D: Disk> Storage<D> {
         });
 
         match checked {
+            Err(WriteError::NoSpace { action: RECREATE, source, .. }) => Ok(FileCheck::NoDirectory(source.to_string())),
             Ok(()) | Err(WriteError::NoSpace { .. }) => Ok(self.expected.lost.clone().map_or(check, FileCheck::Lost)),
             Err(error) => Err(error),
         }
@@ -119,11 +134,20 @@ impl<D: Disk> Storage<D> {
             self.ballast.make(&mut self.disk)?;
         }
 
+        self.record_commit();
+        self.notices.set_folders_set_aside(self.disk.folders_set_aside());
+
         Ok(missing.map_or(FileCheck::Intact, |name| FileCheck::Restored(self.disk.describe(&name))))
     }
 
     pub(super) fn reclaim(&mut self) -> Result<(), WriteError> {
-        self.disk.reclaim().map_err(|error| self.replaced(&error.to_string()))
+        match self.disk.reclaim() {
+            Ok(()) => Ok(()),
+            Err(error) if error.kind() == ErrorKind::StorageFull => {
+                Err(cannot_make_room(RECREATE, self.disk.describe(""))(error))
+            }
+            Err(error) => Err(self.replaced(&error.to_string())),
+        }
     }
 
     fn has_hard_state(&mut self) -> Result<bool, WriteError> {
@@ -150,15 +174,13 @@ impl<D: Disk> Storage<D> {
             return Some(missing);
         }
 
-        let previous = std::mem::replace(&mut self.expected.landmark, self.log.landmark);
-        for landmark in [previous, self.log.landmark].into_iter().flatten() {
-            if needed.contains(&landmark.segment) && lacks(&mut self.disk, landmark) {
-                return Some(segment::file_name(landmark.segment));
-            }
-        }
-
-        if let Some(changed) = self.changed_file(&needed, names) {
-            return Some(changed);
+        let landmarks = match self.change_of_files(&needed, names) {
+            Change::Resized(name) => return Some(name),
+            Change::Touched => self.take_landmarks(&needed, true),
+            Change::None => self.take_landmarks(&needed, false),
+        };
+        if let Some(missing) = landmarks.into_iter().find(|landmark| lacks(&mut self.disk, *landmark)) {
+            return Some(segment::file_name(missing.segment));
         }
 
         // A listing can miss both snapshots while another thread replaces one by the next.
@@ -167,20 +189,43 @@ impl<D: Disk> Storage<D> {
         is_lost.then(|| "snapshot-*".to_owned())
     }
 
-    /// Returns a file that was written to since the previous check, although it was complete.
-    fn changed_file(&mut self, segments: &[u64], names: &[String]) -> Option<String> {
+    /// Returns the batches to look for: the last one at the previous check and the last one now, or else all that are known.
+    fn take_landmarks(&mut self, segments: &[u64], wants_all: bool) -> Vec<Landmark> {
+        let known = &mut self.expected.landmarks;
+        let new = &mut self.log.landmarks;
+
+        let mut wanted: Vec<Landmark> = if wants_all {
+            known.values().chain(&*new).copied().collect()
+        } else {
+            known.values().next_back().into_iter().chain(new.back()).copied().collect()
+        };
+        wanted.retain(|landmark| segments.contains(&landmark.segment));
+
+        known.extend(new.drain(..).map(|landmark| (landmark.segment, landmark)));
+        known.retain(|segment, _| segments.contains(segment));
+        wanted
+    }
+
+    /// Compares the complete files with what they were at the previous check.
+    fn change_of_files(&mut self, segments: &[u64], names: &[String]) -> Change {
         let complete = segments.iter().rev().skip(1).map(|number| segment::file_name(*number));
         let snapshots = names.iter().filter(|name| snapshot::is_snapshot(name)).cloned();
         let current = stamps(&self.disk, complete.chain(snapshots));
         let previous = std::mem::replace(&mut self.expected.stamps, current);
 
-        previous.into_iter().find_map(|(name, before)| {
-            let now = *self.expected.stamps.get(&name)?;
+        let mut change = Change::None;
+        for (name, before) in previous {
+            let Some(now) = self.expected.stamps.get(&name).filter(|now| **now != before) else { continue };
+
             // A server may write a snapshot or its identity again, as a new file. Only inode numbers show the difference.
             let may_be_new_file = now.inode != before.inode || now.inode == 0;
             let is_renewed = segment::number_in(&name).is_none() && may_be_new_file;
-            (now != before && !is_renewed).then_some(name)
-        })
+            if now.size_bytes != before.size_bytes && !is_renewed {
+                return Change::Resized(name);
+            }
+            change = Change::Touched;
+        }
+        change
     }
 
     fn small_files(&self) -> Vec<String> {
@@ -200,7 +245,7 @@ impl<D: Disk> Storage<D> {
 }
 
 /// Returns the stamps of these files and of the identity. A copy of the directory that is younger than the previous check has
-/// both landmarks, and lacks only batches between them. Then the identity alone shows that files were written over.
+/// both landmarks, and lacks only batches between them. Then the identity alone suggests that files were written over.
 fn stamps<D: Disk>(disk: &D, names: impl IntoIterator<Item = String>) -> BTreeMap<String, FileStamp> {
     let names = names.into_iter().chain([identity_file::FILE.name.to_owned()]);
     names.filter_map(|name| disk.stamp(&name).map(|stamp| (name, stamp))).collect()

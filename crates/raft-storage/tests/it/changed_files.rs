@@ -1,10 +1,10 @@
 //! Files that change under an open storage are noticed, and those of another server are left alone.
 
 use std::fs;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use raft_core::LogPosition;
-use raft_storage::{Disk, FileCheck, FsDisk, MemDisk, Storage, WriteError};
+use raft_storage::{Disk, FileCheck, FsDisk, Mark, MemDisk, Storage, WriteError};
 
 use crate::helpers::{FIRST_SEGMENT, append, options, raise_feature_level, reopen, sized, small_segments, write};
 
@@ -73,6 +73,56 @@ fn a_copy_that_is_younger_than_the_last_check_is_noticed() {
 
         assert!(matches!(storage.check_files(), Ok(FileCheck::Lost(_))), "was checked: {was_checked}");
     }
+}
+
+#[test]
+fn new_times_and_equal_copies_are_no_loss() {
+    let folder = tempfile::tempdir().unwrap();
+    let (mut storage, _) = Storage::open(FsDisk::open(folder.path()).unwrap(), small_segments(1, 16 << 10)).unwrap();
+
+    for index in 1..10 {
+        storage.append(&[write(index, &[sized(index, 4_000)])]).unwrap();
+
+        for path in fs::read_dir(folder.path()).unwrap().map(|entry| entry.unwrap().path()) {
+            fs::write(&path, fs::read(&path).unwrap()).unwrap();
+            fs::File::open(path).unwrap().set_modified(SystemTime::UNIX_EPOCH + Duration::from_secs(index)).unwrap();
+        }
+        assert_eq!(storage.check_files().unwrap(), FileCheck::Intact);
+    }
+}
+
+#[test]
+fn an_old_copy_of_a_complete_segment_is_noticed() {
+    let folder = tempfile::tempdir().unwrap();
+    let (mut storage, _) = Storage::open(FsDisk::open(folder.path()).unwrap(), small_segments(1, 16 << 10)).unwrap();
+    let path = folder.path().join(FIRST_SEGMENT);
+    let old = fs::read(&path).unwrap();
+    for index in 1..10 {
+        storage.append(&[write(index, &[sized(index, 4_000)])]).unwrap();
+    }
+    assert_eq!(storage.check_files().unwrap(), FileCheck::Intact);
+
+    fs::write(&path, old).unwrap();
+    fs::File::open(path).unwrap().set_modified(SystemTime::UNIX_EPOCH).unwrap();
+    assert!(matches!(storage.check_files(), Ok(FileCheck::Lost(path)) if path.ends_with(FIRST_SEGMENT)));
+}
+
+#[test]
+fn a_directory_that_cannot_be_created_again_counts_as_full_until_it_can() {
+    let root = tempfile::tempdir().unwrap();
+    let parent = root.path().join("volume");
+    let (mut storage, _) = Storage::open(FsDisk::open(parent.join("data")).unwrap(), options(1)).unwrap();
+
+    fs::remove_dir_all(&parent).unwrap();
+    assert!(matches!(storage.check_files(), Ok(FileCheck::NoDirectory(_))));
+    assert!(!storage.recreate_ballast().unwrap());
+    assert!(matches!(storage.rewrite_log(LogPosition::ORIGIN, &[]), Err(WriteError::NoSpace { .. })));
+
+    fs::create_dir(&parent).unwrap();
+    assert!(storage.recreate_ballast().unwrap());
+    assert!(matches!(storage.check_files(), Ok(FileCheck::Lost(_))));
+    storage.rewrite_log(LogPosition::ORIGIN, &[]).unwrap();
+    assert_eq!(storage.check_files().unwrap(), FileCheck::Intact);
 }
 
 #[test]
@@ -156,8 +206,8 @@ fn a_disk_is_outdated_until_it_has_a_new_id() {
     let (mut storage, _) = reopen(&disk, 1);
     raise_feature_level(&mut storage);
 
-    raft_storage::mark_outdated(disk.clone()).unwrap();
-    assert!(reopen(&disk.copy_after_crash(), 2).0.is_outdated());
+    Mark::Outdated.put_on(disk.clone()).unwrap();
+    assert_eq!(reopen(&disk.copy_after_crash(), 2).0.mark(), Some(Mark::Outdated));
     let survey = raft_storage::survey(disk.clone()).unwrap();
     assert_eq!((survey.is_whole, survey.may_end), (false, None));
     let damage = || raft_storage::verify(disk.clone(), &mut |_| {}).unwrap().damage;
@@ -166,6 +216,48 @@ fn a_disk_is_outdated_until_it_has_a_new_id() {
     raft_storage::renounce_identity(disk.clone()).unwrap();
     assert!(!damage().is_empty());
     let (renewed, _) = reopen(&disk.copy_after_crash(), 3);
-    assert!(!renewed.is_outdated());
+    assert_eq!(renewed.mark(), None);
     assert_ne!(renewed.identity(), storage.identity());
+}
+
+#[test]
+fn what_a_disk_gives_up_stays_readable_and_only_an_operator_makes_room_for_more() {
+    let folder = tempfile::tempdir().unwrap();
+    let disk = FsDisk::open(folder.path()).unwrap();
+    let entries = |count| Vec::from_iter((1..=count).map(|index| sized(index, 10)));
+
+    for count in 1..=4 {
+        let (mut storage, _) = Storage::open(disk.clone(), options(1)).unwrap();
+        raise_feature_level(&mut storage);
+        storage.append(&[write(1, &entries(count))]).unwrap();
+        raft_storage::renounce_identity(disk.clone()).unwrap();
+    }
+
+    let refusal = Storage::open(disk.clone(), options(1)).unwrap_err().to_string();
+    assert!(refusal.contains("has 3 such folders already"), "{refusal}");
+    fs::remove_dir_all(folder.path().join("set-aside-1-1")).unwrap();
+
+    let (storage, recovered) = Storage::open(disk, options(1)).unwrap();
+    assert_eq!(recovered.entries, []);
+    assert_eq!(storage.notices().folders_set_aside(), ["set-aside-2-1", "set-aside-3-1", "set-aside-4-1"]);
+
+    for count in 2..=4 {
+        let kept = FsDisk::open_read_only(folder.path().join(format!("set-aside-{count}-1"))).unwrap();
+        assert_eq!(raft_storage::read_log(kept).unwrap().entries, entries(count));
+    }
+}
+
+#[test]
+fn the_recorded_commit_belongs_to_one_disk_id() {
+    let disk = MemDisk::new();
+    let (mut storage, _) = reopen(&disk, 1);
+    raise_feature_level(&mut storage);
+    let committed = sized(1, 10).position;
+
+    storage.notices().set_committed(committed);
+    storage.check_files().unwrap();
+    assert_eq!(reopen(&disk, 2).0.notices().committed(), committed);
+
+    raft_storage::renounce_identity(disk.clone()).unwrap();
+    assert_eq!(reopen(&disk, 3).0.notices().committed(), LogPosition::ORIGIN);
 }

@@ -61,7 +61,7 @@ pub(crate) fn filler(segment_id: u128, sector: usize) -> [u8; SECTOR] {
 }
 
 /// Raises the feature level of the directory above that of the first release (rule 14).
-pub(crate) fn raise_feature_level(storage: &mut Storage<MemDisk>) {
+pub(crate) fn raise_feature_level(storage: &mut Storage<impl raft_storage::Disk>) {
     let member = Member { disk: storage.identity().disk, address: String::from("10.0.0.1:7001") };
     let configuration = Configuration::of_voters([(node(1), member)]).with_feature_level(1);
     storage.write_formation(Formation { cluster: ClusterId(9), configuration, formed: true }).unwrap();

@@ -7,13 +7,12 @@ use kv_store::api::{RequestErrorKind, ResponseBody};
 use raft_core::{Instant, NodeId};
 use raft_net::{Frame, FrameKind, HandshakeRefusal};
 use raft_node::testing::guards::{Circumstance, Guard};
-use raft_node::{ConnectionId, NodeEvent, PeerIdentity};
+use raft_node::{ConnectionId, NodeEvent};
 
 use super::World;
 use crate::checkers::answers::{self, Answered};
 use crate::checkers::false_alarms;
 use crate::checkers::identity::Rejection;
-use crate::node::Process;
 use crate::scenario::LATEST_LEVEL;
 
 impl World {
@@ -54,12 +53,10 @@ impl World {
     }
 
     /// Judges a line of a server's log.
-    pub(super) fn judge_event(&mut self, node: usize, process: &Process, event: &NodeEvent) {
-        let Some(guard) = Guard::of_event(event) else { return };
-
-        let PeerIdentity { id, disk, .. } = process.identity;
-        let is_named = process.server.replica().configuration().is_some_and(|members| members.has(id, disk));
-        self.judge_guard_with(node, guard, event, (!is_named).then_some(Circumstance::Joining));
+    pub(super) fn judge_event(&mut self, node: usize, event: &NodeEvent) {
+        if let Some(guard) = Guard::of_event(event) {
+            self.judge_guard(node, guard, event);
+        }
     }
 
     /// Judges a rejected handshake by the two servers as they are now, whatever has happened earlier.

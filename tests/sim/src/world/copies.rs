@@ -29,16 +29,16 @@ struct Double {
 
 impl Double {
     /// Runs an iteration. Returns the messages by the index of their receiver, and how it has ended.
-    fn run(&mut self) -> (Vec<(usize, PeerMessage)>, Next) {
-        self.server.step(LATER, ServerEvent::Tick);
+    fn run(&mut self, now: Instant) -> (Vec<(usize, PeerMessage)>, Next) {
+        self.server.step(now, ServerEvent::Tick);
 
         let mut messages = Vec::new();
         loop {
-            let work = self.server.drain(LATER);
+            let work = self.server.drain(now);
             messages.extend(work.messages.into_iter().map(|(to, message)| (index_of(to), message)));
 
-            if work.marks_disk {
-                raft_storage::mark_outdated(&mut self.disk).expect("a copy has no faults");
+            if let Some(mark) = work.mark {
+                mark.put_on(&mut self.disk).expect("a copy has no faults");
             }
             if matches!(work.next, Next::Fail(NodeError::DiskOutdated)) {
                 raft_storage::renounce_identity(&mut self.disk).expect("a copy has no faults");
@@ -63,7 +63,7 @@ impl World {
         peers.retain(|peer| self.introduce(&mut clone, *peer));
         self.coverage.count(if peers.is_empty() { Count::CloneRejected } else { Count::CloneHeard });
 
-        let (messages, _) = clone.run();
+        let (messages, _) = clone.run(LATER);
         for (to, message) in messages.into_iter().filter(|(to, _)| peers.contains(to)) {
             let process = self.node(to).starts;
             self.arrive(to, process, ProcessEvent::Peer { from: clone.identity, frame: message.to_frame() });
@@ -83,7 +83,7 @@ impl World {
         let from = process.identity;
         let announced = process.server.handshakes().lock().announcement_to(old.identity.id);
         old.server.step(LATER, PeerEvent::Announced { from, announced }.into());
-        let (mut sent, _) = old.run();
+        let (mut sent, _) = old.run(LATER);
 
         // After a power failure, only the mark says what the disk has forgotten.
         if self.random.chance(500) {
@@ -94,12 +94,16 @@ impl World {
             self.coverage.count(Count::MarkRead);
         }
 
-        old.server.step(LATER, PeerEvent::Message { from, message: PeerMessage::Raft(heartbeat) }.into());
-        let (replies, end) = old.run();
-        sent.extend(replies);
+        // Only a leader that lasts is known to have a majority.
+        let [first, end] = [LATER, Instant(2 * LATER.0)].map(|now| {
+            old.server.step(now, PeerEvent::Message { from, message: PeerMessage::Raft(heartbeat.clone()) }.into());
+            let (replies, next) = old.run(now);
+            sent.extend(replies);
+            next
+        });
 
         let is_silent = !sent.iter().any(|(_, message)| matches!(message, PeerMessage::Raft(_)));
-        if !is_silent || !matches!(end, Next::Fail(NodeError::DiskOutdated)) {
+        if !is_silent || !matches!(first, Next::Wait) || !matches!(end, Next::Fail(NodeError::DiskOutdated)) {
             let what = format!("{} has sent {sent:?}, and ended with {end:?}", old.identity.id);
             return self.require_property("A disk that has forgotten an entry does not count", Err(what));
         }

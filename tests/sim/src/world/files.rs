@@ -37,7 +37,6 @@ impl World {
 
     pub(super) fn touch_files(&mut self, node: usize) {
         self.node(node).file_times.touch();
-        self.checkers.alarms.note(node, Circumstance::TouchedFiles);
     }
 
     pub(super) fn plan_file_check(&mut self, node: usize, process: u64) {

@@ -90,6 +90,9 @@ impl World {
             service = service.with_pinned_bytes(pinned_bytes);
         }
 
+        // The operator makes room for more.
+        self.node(node).disk.take_folders_set_aside();
+
         let machine = KvMachine::new().supporting(FeatureLevels::up_to(self.node(node).supported_level));
         let directory = DataDir::open(&settings.node, disk, ids(3), machine, of_run.log_place)?;
         KvServer::start(settings, directory, service, Randomness { seed, ids: ids(4) }, Instant(0))

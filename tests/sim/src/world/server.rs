@@ -293,7 +293,7 @@ impl World {
             snapshot_jobs,
             machine_jobs,
             log_reads,
-            marks_disk,
+            mark,
             replies,
             events,
             next,
@@ -302,7 +302,7 @@ impl World {
         // First, so that the trace has the reason for a message before the message.
         for event in &events {
             self.log_event(node, event);
-            self.judge_event(node, process, event);
+            self.judge_event(node, event);
         }
 
         if let Some(links) = links {
@@ -326,8 +326,8 @@ impl World {
         assert!(machine_jobs.is_empty(), "the store is in memory, and only a durable machine has jobs");
 
         // A real node only warns if this fails.
-        if marks_disk {
-            let _ = raft_storage::mark_outdated(self.node(node).disk.clone());
+        if let Some(mark) = mark {
+            let _ = mark.put_on(self.node(node).disk.clone());
         }
 
         for (connection, frame) in replies.frames {

@@ -176,7 +176,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             snapshot_jobs,
             machine_jobs,
             log_reads,
-            marks_disk,
+            mark,
             replies,
             events,
             next,
@@ -202,9 +202,10 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
 
         self.send_replies(replies);
 
-        // An outdated node serves nobody, so it may wait for its disk.
-        if marks_disk && let Err(error) = raft_storage::mark_outdated(&mut self.disk) {
-            let warning = format!("{error}; do not restart this node before the others have a leader");
+        // A marked node takes no part, so it may wait for its disk.
+        if let Some(Err(error)) = mark.map(|mark| mark.put_on(&mut self.disk)) {
+            let warning =
+                format!("{error}; after a restart, this node would take part again, so keep it running or stopped");
             self.logger.warn(Subject::Node, warning);
         }
 

@@ -153,6 +153,8 @@ fn work<D: Disk>(
     if let Some(path) = storage.lost_file() {
         let cure = "the node must get its data from the other members, or from a backup";
         logger.warn(Subject::Node, format!("stopping before {path} was written again; {cure}"));
+    } else {
+        storage.record_commit();
     }
     if queue.waiting() > 0 { queue.retry(storage).map(drop) } else { storage.mark_idle() }
 }

@@ -25,7 +25,7 @@ use crate::replica::shared::Shared;
 #[derive(Debug, Default)]
 pub(super) struct Addresses {
     /// Its own address, if its settings advertise one explicitly.
-    advertised: Option<String>,
+    pub(super) advertised: Option<String>,
     /// The addresses to join at which members have responded. These may lead to a load balancer, so they are only dialled.
     found: BTreeMap<NodeId, String>,
     /// Where other members have said that servers are, while this one had no leader.

@@ -72,6 +72,11 @@ impl Inquiries {
         None
     }
 
+    /// Asks now, whatever has answered before.
+    pub(super) fn ask(&mut self, inquiry: Inquiry) {
+        self.pending.push(inquiry);
+    }
+
     /// The results about one server expire together, because they are compared. Slow inquiries could otherwise take
     /// turns forever, each ending after the other's result has expired.
     fn expire(&mut self, now: Instant) {
@@ -121,7 +126,8 @@ impl Membership {
     ) {
         let id = inquiry.id;
         let cluster = shared.formed.as_ref().map(|formed| formed.cluster);
-        let found = self.inquiries.note(shared.now, inquiry, cluster, answer);
+        let found = self.inquiries.note(shared.now, inquiry.clone(), cluster, answer);
+        self.check_for_copy(shared, &inquiry, found, announced.and_then(|announced| announced.process));
 
         // A new disk may have no link to this leader, which must know its feature level to accept it.
         if let Found::Disk(disk) = found

@@ -6,8 +6,8 @@
 //! repeat the request.
 //!
 //! If the node ID is a member's, the leader accepts the new disk in its place once the member has been silent for
-//! [`REPLACE_AFTER`], or at once if an operator decides so (`change`). All others wait until an operator adds them. The
-//! log of a displaced disk is as good as that of any member that was down: it catches up from there.
+//! [`REPLACE_AFTER`] and the disk answers at its address, or at once if an operator decides so (`change`).
+//! All others wait until an operator adds them. The log of a displaced disk is as good as that of any member that was down: it catches up from there.
 
 use std::time::Duration;
 
@@ -35,6 +35,8 @@ pub(super) struct Joining {
     /// Whether this process has seen a configuration that names its disk. A disk that catches up passes through
     /// configurations from before its time, which say nothing about it.
     has_been_member: bool,
+    /// Whether this process has begun without any configuration, so that its disk was no member before.
+    is_new: bool,
     /// The place that was logged last.
     logged_state: MemberState,
 }
@@ -76,6 +78,8 @@ impl Joining {
             (Some(_), IdStatus::Taken(_)) if raft.leader().is_none() => MemberState::Displaced,
             _ if !raft.is_removed() => MemberState::Configured,
             (None, _) if self.has_been_member => MemberState::Removed,
+            // It may be about to be added, and the list of any server but the leader may be outdated.
+            (None, IdStatus::Free) if self.is_new || self.rejection.is_none() => MemberState::Unclear,
             (_, IdStatus::Free) => MemberState::Removed,
             (_, IdStatus::Unknown | IdStatus::Taken(_)) => MemberState::Unclear,
         }
@@ -119,6 +123,8 @@ impl Membership {
             let names_disk = |configuration: &Configuration| configuration.has(raft.id(), raft.disk());
             self.joining.has_been_member = names_disk(initial) || names_disk(raft.configuration());
         }
+        self.joining.is_new |= shared.configuration().is_none_or(Configuration::is_empty);
+
         let state = self.joining.state(shared);
         if state == std::mem::replace(&mut self.joining.logged_state, state) {
             return;
@@ -229,12 +235,21 @@ impl Membership {
         }
     }
 
-    /// Continues with a report about server `id` that has waited for an inquiry.
+    /// Continues with a report or a request about server `id` that has waited for an inquiry.
     pub(super) fn resume_report(&mut self, shared: &mut Shared, id: NodeId) {
         if let Some(address) = self.reported.remove(&id)
             && shared.is_leader()
         {
             self.check_reported(shared, id, address);
+        }
+
+        let member = shared.configuration().and_then(|configuration| configuration.member(id));
+        if let Some((new, old)) = self.applicants.remove(&id).zip(member.map(|member| member.disk))
+            && new.disk != old
+            && shared.is_leader()
+            && let Some(reason) = self.replace(shared, id, old, new)
+        {
+            shared.send(id, PeerMessage::NotAdmitted { reason });
         }
     }
 
@@ -257,10 +272,35 @@ impl Membership {
             ));
         }
 
+        match self.answers(shared, id, &member) {
+            Some(true) => {}
+            Some(false) => {
+                return Some(format!("this disk does not answer at the address that it names, {}", member.address));
+            }
+            None => {
+                self.applicants.insert(id, member);
+                return None;
+            }
+        }
+
         let refused = self.change(shared, vec![MemberChange::Replace { id, member }]).err();
         if let Some(ChangeRefusal::UnderWay { .. }) = refused {
             self.replacing_until = shared.now.after(NEXT_REQUEST_WITHIN);
         }
         refused.map(|refusal| refusal.to_string())
+    }
+
+    /// Whether a new disk answers where it would be dialled; `None` while that is being asked. A clone that was emptied names the
+    /// address of its original, which may only be restarting.
+    fn answers(&mut self, shared: &Shared, id: NodeId, new: &Member) -> Option<bool> {
+        if self.inquiries.are_skipped {
+            return Some(true);
+        }
+
+        let addresses = std::iter::once(&new.address).chain(shared.config.listed.get(&id));
+        let found = Vec::from_iter(addresses.map(|address| self.inquiries.server_at(shared.now, id, address)));
+
+        let answers = found.contains(&Some(Found::Disk(new.disk)));
+        (answers || !found.contains(&None)).then_some(answers)
     }
 }

@@ -6,6 +6,7 @@
 
 mod addresses;
 mod change;
+mod copies;
 mod feature_level;
 mod inquiry;
 mod join;
@@ -13,11 +14,12 @@ mod peers;
 
 use std::collections::BTreeMap;
 
-use raft_core::{Instant, NodeId};
+use raft_core::{Instant, Member, NodeId};
 
 use self::addresses::Addresses;
 use self::change::MemberChanges;
 pub use self::change::MemberRequest;
+use self::copies::CopyCheck;
 use self::feature_level::Levels;
 pub use self::feature_level::{LevelBlocked, LevelBlockedReason};
 use self::inquiry::Inquiries;
@@ -32,6 +34,7 @@ pub(crate) struct Membership {
     peers: Peers,
     addresses: Addresses,
     inquiries: Inquiries,
+    copy_check: CopyCheck,
     joining: Joining,
     changes: MemberChanges,
     levels: Levels,
@@ -39,6 +42,8 @@ pub(crate) struct Membership {
     replacing_until: Instant,
     /// Where followers have reported new disks to this leader, while it checks those addresses.
     reported: BTreeMap<NodeId, String>,
+    /// The disks that may replace a silent one, while it checks theirs.
+    applicants: BTreeMap<NodeId, Member>,
 }
 
 impl Membership {
@@ -47,11 +52,13 @@ impl Membership {
             peers: Peers::new(now),
             addresses: Addresses::default(),
             inquiries: Inquiries::default(),
+            copy_check: CopyCheck::default(),
             joining: Joining::default(),
             changes: MemberChanges::default(),
             levels: Levels::default(),
             replacing_until: now,
             reported: BTreeMap::new(),
+            applicants: BTreeMap::new(),
         }
     }
 

@@ -149,7 +149,7 @@ impl Membership {
         if !self.has_found_its_place(shared) {
             servers.extend(self.peers.member_addresses.keys());
         }
-        servers.retain(|id| *id != shared.id() && !self.is_all_below_level(shared, *id));
+        servers.retain(|id| self.may_open_links() && *id != shared.id() && !self.is_all_below_level(shared, *id));
 
         let wanted: BTreeMap<_, _> = servers.into_iter().map(|id| (id, self.addresses_of(shared, id))).collect();
         if wanted == self.peers.linked {
@@ -174,6 +174,7 @@ impl Membership {
             }
             self.introduce(shared);
             self.peers.forget_awaited(shared.now);
+            self.advance_copy_check(shared);
         }
     }
 

@@ -23,40 +23,60 @@ const MAX_COPIED_SNAPSHOTS: usize = 2;
 /// How long a snapshot is kept after it was last read.
 const KEPT_FOR: Duration = Duration::from_secs(30);
 
-/// The snapshots that are being copied, and how long they are kept.
+/// The snapshots that are kept for copies.
 #[derive(Debug, Default)]
-pub(super) struct Copies(BTreeMap<LogPosition, Instant>);
+pub(super) struct Copies(BTreeMap<LogPosition, Kept>);
+
+#[derive(Clone, Copy, Debug)]
+struct Kept {
+    until: Instant,
+    /// How many copies have begun and not ended. Without any, it stays in case a last piece is lost, but gives way to others.
+    readers: usize,
+}
 
 impl Copies {
     /// The snapshots whose files are still needed.
     pub(super) fn snapshots_in_use(&mut self, now: Instant) -> impl Iterator<Item = LogPosition> {
-        self.0.retain(|_, until| *until > now);
+        self.0.retain(|_, kept| kept.until > now);
         self.0.keys().copied()
     }
 
-    /// Keeps the file of `last` for a while. Returns `false` if too many are kept already.
-    fn keep(&mut self, now: Instant, last: LogPosition) -> bool {
-        let others = self.snapshots_in_use(now).filter(|kept| *kept != last).count();
-        let has_capacity = others < MAX_COPIED_SNAPSHOTS;
-        if has_capacity {
-            self.0.insert(last, now.after(KEPT_FOR));
+    /// Keeps the file of `last` for a while. Returns `false` if too many are being read already.
+    fn keep(&mut self, now: Instant, last: LogPosition, new_readers: usize) -> bool {
+        let has_capacity = |copies: &mut Self| {
+            copies.snapshots_in_use(now).filter(|kept| *kept != last).count() < MAX_COPIED_SNAPSHOTS
+        };
+        if !has_capacity(self) {
+            self.0.retain(|_, kept| kept.readers > 0);
         }
-        has_capacity
+        if !has_capacity(self) {
+            return false;
+        }
+
+        let readers = self.0.get(&last).map_or(0, |kept| kept.readers) + new_readers;
+        self.0.insert(last, Kept { until: now.after(KEPT_FOR), readers });
+        true
     }
 }
 
 impl<M: StateMachine> Snapshots<M> {
     pub(in crate::replica) fn copy_limit(&self, now: Instant) -> Limit {
-        Limit::new("backups", MAX_COPIED_SNAPSHOTS)
-            .with_use(self.copies.0.values().filter(|until| **until > now).count())
+        let being_read = self.copies.0.values().filter(|kept| kept.until > now && kept.readers > 0);
+        Limit::new("backups", MAX_COPIED_SNAPSHOTS).with_use(being_read.count())
     }
 
     /// Starts a copy of the state as it is, or as it was at index `covers` or later. If the latest snapshot is older, a
     /// new one is taken.
     pub(in crate::replica) fn begin_copy(&mut self, shared: &mut Shared, request: RequestId, covers: Option<LogIndex>) {
+        // Each copy gets one attempt at once. If that fails, its client had better ask another server.
+        if covers.is_none() && self.failure.take().is_some() {
+            self.retry_now(shared.now);
+        }
+
         let covers = covers.unwrap_or(shared.applied);
         match self.keep_for_copy(shared, covers) {
             Ok(Some(last)) => self.read_state(request, last, None),
+            Ok(None) if self.failure.is_some() => shared.fail(request, Failure::CopyLost),
             Ok(None) => shared.answer(request, Answer::State(StateCopy::Pending { covers })),
             Err(failure) => shared.fail(request, failure),
         }
@@ -73,7 +93,7 @@ impl<M: StateMachine> Snapshots<M> {
         }
         let latest = shared.raft().and_then(|raft| raft.snapshot()).map(|snapshot| snapshot.last);
         match latest.filter(|last| last.index >= covers && self.has_data(*last)) {
-            Some(last) if self.copies.keep(shared.now, last) => Ok(Some(last)),
+            Some(last) if self.copies.keep(shared.now, last, 1) => Ok(Some(last)),
             Some(_) => Err(Failure::Overloaded),
             None => {
                 if covers <= shared.applied {
@@ -89,7 +109,7 @@ impl<M: StateMachine> Snapshots<M> {
         let CopyCursor { last, within } = cursor;
         let is_kept = self.copies.snapshots_in_use(shared.now).any(|kept| kept == last);
         // A server whose state is wrong now may have written wrong snapshots before.
-        if is_kept && !shared.is_quarantined && self.copies.keep(shared.now, last) {
+        if is_kept && !shared.is_quarantined && self.copies.keep(shared.now, last, 0) {
             self.read_state(request, last, Some(within));
         } else {
             shared.fail(request, Failure::CopyLost);
@@ -99,24 +119,29 @@ impl<M: StateMachine> Snapshots<M> {
     fn read_state(&mut self, request: RequestId, last: LogPosition, from: Option<SnapshotPlace>) {
         self.jobs.push(SnapshotJob::ReadState { reader: request.to_number(), last, from });
     }
-}
 
-/// Answers the request for a piece that was read, or could not be.
-pub(in crate::replica) fn handle_state_read(
-    shared: &mut Shared,
-    reader: u64,
-    last: LogPosition,
-    piece: Result<SnapshotPiece, String>,
-) {
-    let answer = match piece {
-        Ok(SnapshotPiece { data, next, file_bytes }) => {
-            let next = next.map(|within| CopyCursor { last, within });
-            Answer::State(StateCopy::Piece { data, total_bytes: file_bytes, next })
-        }
-        Err(reason) => {
-            shared.events.push(NodeEvent::SnapshotNotRead { last, reason });
-            Answer::Failed(Failure::CopyLost)
-        }
-    };
-    shared.answer(RequestId::from_number(reader), answer);
+    /// Answers the request for a piece that was read, or could not be.
+    pub(in crate::replica) fn handle_state_read(
+        &mut self,
+        shared: &mut Shared,
+        reader: u64,
+        last: LogPosition,
+        piece: Result<SnapshotPiece, String>,
+    ) {
+        let answer = match piece {
+            Ok(SnapshotPiece { data, next, file_bytes }) => {
+                if let Some(kept) = self.copies.0.get_mut(&last).filter(|_| next.is_none()) {
+                    kept.readers = kept.readers.saturating_sub(1);
+                }
+
+                let next = next.map(|within| CopyCursor { last, within });
+                Answer::State(StateCopy::Piece { data, total_bytes: file_bytes, next })
+            }
+            Err(reason) => {
+                shared.events.push(NodeEvent::SnapshotNotRead { last, reason });
+                Answer::Failed(Failure::CopyLost)
+            }
+        };
+        shared.answer(RequestId::from_number(reader), answer);
+    }
 }

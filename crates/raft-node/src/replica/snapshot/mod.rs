@@ -2,7 +2,7 @@
 //!
 //! Accesses no files: another thread writes and reads them ([`SnapshotJob`]) while commands are applied.
 
-pub(super) mod copy;
+mod copy;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -52,6 +52,8 @@ pub(super) struct Snapshots<M: StateMachine> {
     last_size_bytes: u64,
     /// No snapshot begins before this time.
     retry_at: Instant,
+    /// Why the last attempt has failed, until a backup asks for another one.
+    pub(super) failure: Option<String>,
     /// A snapshot at or after this index is needed, however little the log has grown.
     required: Option<LogIndex>,
     /// Whether that must have data.
@@ -109,6 +111,7 @@ impl<M: StateMachine> Snapshots<M> {
             quiet_since: (now, 0),
             last_size_bytes: 0,
             retry_at: now,
+            failure: None,
             required: None,
             is_data_required: false,
             checkpoints: BTreeSet::new(),
@@ -348,10 +351,12 @@ impl<M: StateMachine> Snapshots<M> {
             Some(_) | None => self.note_with_data(last),
         }
         self.last_size_bytes = size_bytes;
+        self.failure = None;
     }
 
     /// Handles a failed snapshot. Another one is still needed.
-    pub(super) fn handle_not_taken(&mut self, shared: &Shared) {
+    pub(super) fn handle_not_taken(&mut self, shared: &Shared, reason: &str) {
+        self.failure = Some(format!("the node cannot take a snapshot: {reason}"));
         (self.in_progress, self.retry_at) = (None, shared.now.after(RETRY_AFTER));
         self.require(shared.applied);
     }

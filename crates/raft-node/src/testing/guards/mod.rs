@@ -28,10 +28,14 @@ pub enum Circumstance {
     DeletedFiles,
     /// The data directory was returned to an earlier state.
     RolledBackDisk,
+    /// The data directories of a majority were.
+    RolledBackMajority,
     /// Any node has returned with another disk, or runs on two machines.
     ReplacedDisk,
     /// A copy of a data directory runs beside its original.
     Clone,
+    /// Copies of several do.
+    CopiedCluster,
     /// The state machine has failed, or is not deterministic.
     FaultyMachine,
     /// The files of a durable machine were deleted.
@@ -55,10 +59,6 @@ pub enum Circumstance {
 
     /// No fault: a node was started again.
     Restart,
-    /// No fault: the node is being added, and its own configuration does not name it yet.
-    Joining,
-    /// No fault: the times of files were changed, as some backup programs do.
-    TouchedFiles,
     /// No fault: another write has failed after it had waited for a second.
     ExpiredWrite,
 }
@@ -110,11 +110,12 @@ guards! {
     StateLoss: LostMachine;
     /// A disk is marked as outdated.
     Mark: RolledBackDisk;
+    /// A node takes no part, because the leader has another history.
+    Fork: RolledBackMajority;
 
     /// Files are taken to be corrupt or lost, and are cut or written again.
-    Repair: CorruptDisk | DeletedFiles | RolledBackDisk,
-        known at TouchedFiles: "`Storage::check_files` takes a new modification time for new content";
-    /// A node gives up its log and its disk ID.
+    Repair: CorruptDisk | DeletedFiles | RolledBackDisk;
+    /// A node gives up its disk ID, and sets its files aside.
     Erasure: CorruptDisk | DeletedFiles | RolledBackDisk;
 
     /// A node exits, or does not start, because it cannot write.
@@ -131,9 +132,10 @@ guards! {
     /// A peer is rejected as the copy of another process.
     CloneRejection: Clone,
         known at Restart: "`HandshakeView::check_process` trusts a link whose end it has not noticed yet";
+    /// A node takes no part, because it belongs to a copy of its cluster.
+    CopyRejection: CopiedCluster;
     /// A node stops serving because it was removed from the cluster.
-    Retirement: Removal,
-        known at Joining: "a node that loses its leader while it is being added trusts any server's outdated list of members";
+    Retirement: Removal;
     /// A member gets another address.
     Relocation: Move;
 

@@ -21,7 +21,10 @@ impl Guard {
             | NodeEvent::StatesDiffer { .. } => Some(Self::Quarantine),
             NodeEvent::StateLost { .. } => Some(Self::StateLoss),
             NodeEvent::DiskOutdated { .. } => Some(Self::Mark),
+            NodeEvent::Forked { .. } => Some(Self::Fork),
+            NodeEvent::ClusterCopied { .. } => Some(Self::CopyRejection),
             NodeEvent::DamageFound { .. }
+            | NodeEvent::DirectoryLost { .. }
             | NodeEvent::DamageMended { .. }
             | NodeEvent::EntryUnreadable { .. }
             | NodeEvent::FileLost { .. } => Some(Self::Repair),
@@ -49,6 +52,8 @@ impl Guard {
             | NodeEvent::LogNotRead { .. }
             | NodeEvent::FilesForbidden { .. }
             | NodeEvent::FilesIntact
+            | NodeEvent::FilesSetAside { .. }
+            | NodeEvent::PeerOutdated { .. }
             | NodeEvent::DiskHasSpace
             | NodeEvent::Healed { .. }
             | NodeEvent::HeldTooLate { .. }

@@ -56,7 +56,7 @@ impl<P: Program> Rig<P> {
             snapshot_jobs,
             machine_jobs,
             log_reads,
-            marks_disk,
+            mark,
             replies,
             events,
             next,
@@ -81,8 +81,8 @@ impl<P: Program> Rig<P> {
         self.server(id).events.extend(events);
 
         // A real node only warns if this fails.
-        if marks_disk {
-            let _ = raft_storage::mark_outdated(&mut self.server(id).disk);
+        if let Some(mark) = mark {
+            let _ = mark.put_on(&mut self.server(id).disk);
         }
 
         for inquiry in inquiries {

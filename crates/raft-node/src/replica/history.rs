@@ -1,0 +1,85 @@
+//! Notices that the leader has another history than this server (rule 18).
+//!
+//! Raft rules that out (Leader Completeness and Log Matching, §3.6), unless a majority has forgotten entries, because their disks
+//! were rolled back. The leader would then replace acknowledged writes that only this server still has.
+//!
+//! The proof is a position in the leader's log that cannot follow from what this server knows to be committed, or two different
+//! entries at one position. It does not say which history is the right one.
+
+use raft_core::{Body, Entry, Log, LogIndex, LogPosition, Message, Raft};
+use raft_storage::Notices;
+
+use super::shared::Shared;
+
+#[derive(Debug, Default)]
+pub(super) struct History {
+    /// This server has known its log to be committed up to here, perhaps before its start.
+    committed: LogIndex,
+    pub(super) notices: Notices,
+}
+
+impl History {
+    /// Takes what the storage has recorded. A record whose entry the log lacks says nothing about this log.
+    pub(super) fn restore(shared: &Shared, notices: Notices) -> Self {
+        let recorded = notices.committed();
+        let is_in_log = shared.raft().is_some_and(|raft| raft.log().position(recorded.index) == Some(recorded));
+
+        Self { committed: if is_in_log { recorded.index } else { LogIndex(0) }, notices }
+    }
+
+    /// Has the storage record the last committed entry that is on the disk.
+    pub(super) fn note_commits(&mut self, shared: &Shared) {
+        let Some(raft) = shared.raft() else { return };
+        let index = raft.commit_index().min(raft.durable_index());
+
+        // The term that has committed an older entry may not be durable yet, and a leader before that term may lack the entry.
+        if index > self.committed
+            && let Some(position) = raft.log().position(index)
+            && position.term == raft.term()
+        {
+            self.committed = index;
+            self.notices.set_committed(position);
+        }
+    }
+
+    /// Returns a position at which a message shows that its sender leads with another history.
+    pub(super) fn contradiction(&self, raft: &Raft, Message { term, body }: &Message) -> Option<LogPosition> {
+        // A deposed leader may lack committed entries.
+        if *term < raft.term() {
+            return None;
+        }
+
+        let log = raft.log();
+        let committed = self.committed.max(raft.commit_index());
+        let check = |position| contradicts(log, committed, position).then_some(position);
+
+        if let Body::AppendEntries { prev, entries, .. } = body {
+            let mut overlapping = entries.iter().take_while(|entry| entry.position.index <= log.last_index());
+            let check_entry = |entry: &Entry| check(entry.position).or(differs(log, entry).then_some(entry.position));
+            check(*prev).or_else(|| overlapping.find_map(check_entry))
+        } else if let Body::InstallSnapshot { last, .. } = body {
+            check(*last)
+        } else if let Body::ReadIndexReply { index, .. } = body {
+            // A read index is never below the leader's first entry.
+            check(LogPosition::new(*term, *index))
+        } else {
+            None
+        }
+    }
+}
+
+/// Whether no log can have both `position` and the entries of `log` up to `committed`. Terms never fall within a log.
+fn contradicts(log: &Log, committed: LogIndex, position: LogPosition) -> bool {
+    if position.index < log.base().index {
+        position.term > log.base().term
+    } else if position.index <= committed {
+        log.position(position.index).is_some_and(|own| own != position)
+    } else {
+        log.position(committed).is_some_and(|own| position.term < own.term)
+    }
+}
+
+/// Whether the log has another entry at the same position. Two leaders of one term hardly stamp the same nanosecond.
+fn differs(log: &Log, entry: &Entry) -> bool {
+    log.entry(entry.position.index).is_some_and(|own| own.position == entry.position && own.stamp != entry.stamp)
+}

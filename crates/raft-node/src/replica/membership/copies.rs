@@ -1,0 +1,133 @@
+//! Keeps a copy of a whole cluster away from its original (rule 18).
+//!
+//! A copy has the cluster's ID and its members' disk IDs, so each of its servers looks like a member that has moved. The
+//! difference is in the others: in a copy they run twice, at their configured address and at the one in this server's list.
+//!
+//! So a server that starts at a new address, with a list that moves other members too, asks at both addresses before it opens
+//! any link. The proof is that one process answers before and after another one does, because a restart cannot look like that.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use raft_core::{DiskId, Instant, NodeId};
+
+use super::Membership;
+use super::inquiry::{Found, Inquiry};
+use crate::observe::event::NodeEvent;
+use crate::replica::shared::Shared;
+
+/// How long the other servers of a copy may take to start. A member that has really moved waits as long for nothing.
+const MAX_WAIT: Duration = Duration::from_secs(3);
+
+/// The number of a process. Releases up to 0.1.4 name none.
+type Process = Option<u64>;
+
+#[derive(Debug, Default)]
+pub(super) enum CopyCheck {
+    #[default]
+    Passed,
+    Running {
+        until: Instant,
+        suspects: BTreeMap<NodeId, Suspect>,
+    },
+    Failed,
+}
+
+/// A member that may run twice.
+#[derive(Debug)]
+pub(super) struct Suspect {
+    disk: DiskId,
+    configured: String,
+    listed: String,
+    awaited: Awaited,
+}
+
+/// The next answer that the proof needs. It follows one from this process at the configured address.
+#[derive(Clone, Copy, Debug)]
+enum Awaited {
+    Configured,
+    Listed(Process),
+    ConfiguredAgain(Process),
+}
+
+impl Suspect {
+    fn inquiry(&self, id: NodeId) -> Inquiry {
+        let address = if let Awaited::Listed(_) = self.awaited { &self.listed } else { &self.configured };
+        Inquiry { id, address: address.clone() }
+    }
+}
+
+impl Membership {
+    pub(in crate::replica) const fn is_in_copied_cluster(&self) -> bool {
+        matches!(self.copy_check, CopyCheck::Failed)
+    }
+
+    pub(super) const fn may_open_links(&self) -> bool {
+        matches!(self.copy_check, CopyCheck::Passed)
+    }
+
+    pub(in crate::replica) fn begin_copy_check(&mut self, shared: &Shared) {
+        let Some(configuration) = shared.configuration() else { return };
+        let listed = &shared.config.listed;
+
+        let own = self.addresses.advertised.as_ref().or(listed.get(&shared.id()));
+        let has_moved = configuration.member(shared.id()).zip(own).is_some_and(|(member, own)| member.address != *own);
+
+        let mut suspects = BTreeMap::new();
+        for (id, member) in configuration.members().filter(|(id, _)| *id != shared.id()) {
+            if let Some(listed) = listed.get(&id).filter(|listed| **listed != member.address) {
+                let (configured, listed) = (member.address.clone(), listed.clone());
+                suspects.insert(id, Suspect { disk: member.disk, configured, listed, awaited: Awaited::Configured });
+            }
+        }
+
+        if has_moved && !suspects.is_empty() {
+            self.copy_check = CopyCheck::Running { until: shared.now.after(MAX_WAIT), suspects };
+        }
+    }
+
+    /// Asks for the first time, or again. Called once a second.
+    pub(super) fn advance_copy_check(&mut self, shared: &Shared) {
+        let CopyCheck::Running { until, suspects } = &self.copy_check else { return };
+
+        if shared.now >= *until || self.inquiries.are_skipped {
+            return self.pass_copy_check(shared);
+        }
+        for (id, suspect) in suspects {
+            self.inquiries.ask(suspect.inquiry(*id));
+        }
+    }
+
+    pub(super) fn check_for_copy(&mut self, shared: &mut Shared, inquiry: &Inquiry, found: Found, process: Process) {
+        let CopyCheck::Running { suspects, .. } = &mut self.copy_check else { return };
+        let id = inquiry.id;
+        let Some(suspect) = suspects.get_mut(&id).filter(|suspect| suspect.inquiry(id) == *inquiry) else { return };
+
+        let answering = (found == Found::Disk(suspect.disk)).then_some(process);
+        suspect.awaited = match (suspect.awaited, answering) {
+            (Awaited::Configured, Some(first)) => Awaited::Listed(first),
+            (Awaited::Listed(_), None) => return,
+            (Awaited::Listed(first), Some(second)) if second != first => Awaited::ConfiguredAgain(first),
+            (Awaited::ConfiguredAgain(first), Some(third)) if third == first => {
+                let addresses = [suspect.configured.clone(), suspect.listed.clone()];
+                shared.events.push(NodeEvent::ClusterCopied { peer: id, addresses });
+                self.copy_check = CopyCheck::Failed;
+                return;
+            }
+            _ => {
+                suspects.remove(&id);
+                if suspects.is_empty() {
+                    self.pass_copy_check(shared);
+                }
+                return;
+            }
+        };
+        self.inquiries.ask(suspect.inquiry(id));
+    }
+
+    fn pass_copy_check(&mut self, shared: &Shared) {
+        self.copy_check = CopyCheck::Passed;
+        self.note_change();
+        self.peers.introduce_soon(shared.now);
+    }
+}

@@ -1,0 +1,240 @@
+//! Majorities that are rolled back, and clusters that are copied: no acknowledged write leaves the disks (rule 18).
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use raft_core::{Entry, NodeId, Payload};
+use raft_node::cluster::Trouble;
+use raft_node::{Answer, Failure};
+use raft_storage::MemDisk;
+use rand_core::{Rng, SeedableRng};
+use rand_pcg::Pcg64Mcg;
+
+use crate::cluster::{Cluster, WithLists, address_of, followers, n};
+use crate::share::share;
+
+const SECOND: Duration = Duration::from_secs(1);
+
+/// Lets every disk record what is committed, as its thread does once a second.
+fn pass(cluster: &mut Cluster, seconds: u32) {
+    for _ in 0..seconds {
+        cluster.run_for(SECOND);
+        cluster.ids().into_iter().for_each(|id| cluster.tend_disk(id));
+    }
+}
+
+/// Starts a server, and delivers the testimony in its handshakes. A peer that still trusts its old link rejects the first one.
+fn start(cluster: &mut Cluster, id: NodeId) {
+    cluster.start(id);
+
+    for other in cluster.ids() {
+        let _ = cluster.shake_hands(other, id);
+        let _ = cluster.shake_hands(id, other);
+    }
+}
+
+fn start_on(cluster: &mut Cluster, id: NodeId, image: &MemDisk) {
+    cluster.crash(id);
+    cluster.server(id).disk = image.copy();
+    start(cluster, id);
+}
+
+/// Ends a process without a power failure.
+fn kill(cluster: &mut Cluster, id: NodeId) {
+    cluster.crash_keeping(id, |versions| versions);
+}
+
+fn commands(disk: MemDisk) -> Vec<Entry> {
+    let stretches = raft_storage::survey(disk).unwrap().stretches;
+    let entries = stretches.into_iter().flat_map(|stretch| stretch.entries);
+    entries.filter(|entry| matches!(entry.payload, Payload::Command(_))).collect()
+}
+
+/// Writes twenty commands, and returns the followers to an image from before those while the leader is down. Returns the leader.
+fn roll_back_majority(cluster: &mut Cluster) -> NodeId {
+    cluster.write(1);
+    pass(cluster, 1);
+    let (intact, others) = (cluster.leader(), followers(cluster));
+    let images = others.map(|id| cluster.server(id).disk.copy());
+
+    cluster.write(20);
+    pass(cluster, 2);
+
+    cluster.ids().into_iter().for_each(|id| kill(cluster, id));
+    others.iter().zip(&images).for_each(|(id, image)| start_on(cluster, *id, image));
+    pass(cluster, 3);
+    intact
+}
+
+#[test]
+fn a_server_that_was_down_keeps_its_writes_and_stays_out() {
+    for has_snapshot in [false, true] {
+        let mut cluster = Cluster::stopped(3, 1);
+        if has_snapshot {
+            cluster.config.snapshot_threshold_bytes = 1_000;
+            cluster.config.log_tail_bytes = 0;
+        }
+        cluster.start_all();
+        cluster.settle();
+        let intact = roll_back_majority(&mut cluster);
+
+        start(&mut cluster, intact);
+        let last = cluster.replica(intact).raft().unwrap().log().last_position();
+        pass(&mut cluster, 3);
+        assert!(cluster.logged(intact).contains("ALARM"), "{}", cluster.logged(intact));
+
+        // Not even the record of its commits is needed now.
+        cluster.crash(intact);
+        cluster.server(intact).disk.remove_durably("committed");
+        start(&mut cluster, intact);
+        pass(&mut cluster, 5);
+        assert_eq!(cluster.replica(intact).trouble(), Some(Trouble::Forked));
+        assert_eq!(cluster.replica(intact).raft().unwrap().log().last_position(), last);
+
+        let (read, local_read) = (cluster.read(intact), cluster.read_local(intact, 0));
+        assert_eq!(cluster.wait_for_answer(read), Answer::Failed(Failure::NoLeader));
+        assert_eq!(cluster.wait_for_answer(local_read), Answer::ReadReady);
+        cluster.write(1);
+    }
+}
+
+/// After images of a stopped cluster, both histories begin with the same term.
+#[test]
+fn two_leaders_of_one_term_are_noticed() {
+    let mut cluster = Cluster::formed(3, 1);
+    cluster.ids().into_iter().for_each(|id| kill(&mut cluster, id));
+    let images = [n(2), n(3)].map(|id| cluster.server(id).disk.copy());
+
+    cluster.start_all();
+    cluster.settle();
+    cluster.write(20);
+    pass(&mut cluster, 2);
+    let term = cluster.replica(n(1)).status().term;
+
+    cluster.ids().into_iter().for_each(|id| kill(&mut cluster, id));
+    start_on(&mut cluster, n(2), &images[0]);
+    start_on(&mut cluster, n(3), &images[1]);
+    pass(&mut cluster, 3);
+    assert_eq!(cluster.replica(n(2)).status().term, term);
+
+    start(&mut cluster, n(1));
+    cluster.write(2);
+    pass(&mut cluster, 1);
+    assert_eq!(cluster.replica(n(1)).trouble(), Some(Trouble::Forked));
+}
+
+#[test]
+fn whatever_is_rolled_back_each_acknowledged_write_stays_on_some_disk() {
+    for seed in 0..u64::from(share(400)) {
+        let mut random = Pcg64Mcg::seed_from_u64(seed);
+        let mut draw = |bound: u64| random.next_u64() % bound;
+        let mut cluster = Cluster::formed(3 + 2 * draw(2), seed);
+        cluster.program.may_renounce = true;
+        let ids = cluster.ids();
+
+        cluster.write(1 + draw(3) as usize);
+        pass(&mut cluster, 1);
+        let images = Vec::from_iter(ids.iter().map(|id| cluster.server(*id).disk.copy()));
+
+        for _ in 0..=draw(2) {
+            cluster.write(1 + draw(10) as usize);
+            let restarted = n(1 + draw(ids.len() as u64));
+            kill(&mut cluster, restarted);
+            pass(&mut cluster, draw(3) as u32);
+            start(&mut cluster, restarted);
+            pass(&mut cluster, 3);
+        }
+
+        let intact = n(1 + draw(ids.len() as u64));
+        let acknowledged = commands(cluster.server(intact).disk.copy());
+        match draw(3) {
+            0 => kill(&mut cluster, intact),
+            1 => cluster.isolate(intact),
+            _ => {}
+        }
+
+        let others = ids.iter().zip(&images).filter(|(id, _)| **id != intact);
+        others.clone().for_each(|(id, _)| kill(&mut cluster, *id));
+        others.for_each(|(id, image)| start_on(&mut cluster, *id, image));
+
+        for round in 0..4 {
+            pass(&mut cluster, 1 + draw(3) as u32);
+            for id in Vec::from_iter(cluster.awake()) {
+                cluster.propose(id);
+            }
+            if round > 0 {
+                cluster.heal();
+                kill(&mut cluster, n(1 + draw(ids.len() as u64)));
+                let stopped = Vec::from_iter(ids.iter().filter(|id| !cluster.is_running(**id)));
+                stopped.into_iter().for_each(|id| start(&mut cluster, *id));
+            }
+        }
+        pass(&mut cluster, 15);
+
+        let disk = &cluster.server(intact).disk;
+        let mut directories = disk.take_folders_set_aside().into_iter().chain([disk.copy()]);
+        let is_kept = |directory| {
+            let log = commands(directory);
+            acknowledged.iter().all(|entry| log.contains(entry))
+        };
+        assert!(directories.any(is_kept), "seed {seed}: {}", cluster.logged(intact));
+    }
+}
+
+#[test]
+fn an_outdated_disk_waits_for_a_leader_with_a_majority() {
+    let mut cluster = Cluster::formed(3, 1);
+    cluster.program.may_renounce = true;
+    let [outdated, other] = followers(&cluster);
+    let image = cluster.server(outdated).disk.copy();
+    cluster.write(1);
+    pass(&mut cluster, 1);
+
+    // The leader's heartbeats go on for a moment.
+    cluster.crash(other);
+    start_on(&mut cluster, outdated, &image);
+    pass(&mut cluster, 5);
+    assert_eq!(cluster.replica(outdated).trouble(), Some(Trouble::DiskOutdated));
+
+    start(&mut cluster, other);
+    assert!(cluster.run_until(|cluster| !cluster.is_running(outdated)));
+    cluster.start(outdated);
+    assert!(cluster.run_until(|cluster| cluster.is_voter_at(other, outdated)));
+    assert_eq!(cluster.server(outdated).disk.take_folders_set_aside().len(), 1);
+}
+
+#[test]
+fn a_new_disk_that_nobody_can_dial_gets_no_seat() {
+    let mut cluster = Cluster::formed(3, 1);
+    let (leader, [id, other]) = (cluster.leader(), followers(&cluster));
+    let member = cluster.disk_id(id);
+
+    cluster.crash(id);
+    cluster.wipe(id);
+    cluster.moved.insert(address_of(id), other);
+    cluster.start(id);
+    pass(&mut cluster, 20);
+
+    assert!(cluster.configuration(leader).has(id, member));
+
+    cluster.moved.clear();
+    assert!(cluster.run_until(|cluster| cluster.is_voter_at(leader, id)));
+}
+
+/// Its list gives every member a second address, at which the same process answers.
+#[test]
+fn a_member_that_moves_first_is_no_copy() {
+    for answering in [&[n(3)][..], &[n(1), n(2), n(3)]] {
+        let mut cluster = Cluster::formed(3, 1);
+        let elsewhere = |id: NodeId| format!("elsewhere-{id}:1");
+
+        cluster.crash(n(3));
+        cluster.server(n(3)).listed = cluster.ids().into_iter().map(|id| (id, elsewhere(id))).collect();
+        cluster.moved.extend(answering.iter().map(|id| (elsewhere(*id), *id)));
+        cluster.start(n(3));
+        pass(&mut cluster, 6);
+
+        let leaders = BTreeSet::from_iter(cluster.ids().into_iter().map(|id| cluster.replica(id).leader()));
+        assert!(leaders.len() == 1 && !leaders.contains(&None), "{}", cluster.logged(n(3)));
+    }
+}
