@@ -256,6 +256,8 @@ messages! {
         member: Option<Member> [message, optional, tag = 2],
         members: Vec<Member> [message, repeated, tag = 3],
     }
+    /// Asks for the members.
+    MemberListRequest { linearizable: bool [bool, tag = 1] }
     /// Names a member to remove or to promote, or changes its URLs.
     MemberRequest {
         id: u64 [uint64, tag = 1] as "ID",

@@ -8,7 +8,7 @@ use std::thread::ThreadId;
 use std::time::Duration;
 
 use etcd_api::{ResponseHeader, Status};
-use kv_client::{Client, Credentials, NodeStatus, Revision};
+use kv_client::{Client, Credentials, Detailed, Details, NodeStatus, Revision};
 use kv_store::auth::ROOT;
 use raft_net::Workers;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
@@ -68,6 +68,8 @@ pub(crate) struct NodeView {
     term: u64,
     pub(crate) revision: Revision,
     pub(crate) has_leader: bool,
+    /// Until it has, its state may be older than what it has served before its restart. A member of etcd answers nothing meanwhile.
+    pub(crate) has_caught_up: bool,
     /// Whether it was removed or quarantined, so that its clients must use another node.
     pub(crate) is_outside: bool,
 }
@@ -202,8 +204,9 @@ impl LocalNode {
 
     /// The node's status of a moment ago.
     pub(crate) async fn view(&self) -> Result<NodeView, Status> {
-        // Both end in a moment, and calls must learn that at once.
-        self.view_if(|view, age| age < STATUS_AGE && view.has_leader && view.revision > Revision(0)).await
+        // Each of these ends in a moment, and calls must learn that at once.
+        let is_waiting = |view: &NodeView| !view.has_leader || !view.has_caught_up || view.revision == Revision(0);
+        self.view_if(|view, age| age < STATUS_AGE && !is_waiting(view)).await
     }
 
     /// The node's status, at most `max_age` old. Thousands of waiting calls share one request.
@@ -222,7 +225,8 @@ impl LocalNode {
                 return Ok(view);
             }
             let status = self.shared_client(&Identity::Anonymous)?.node_status().await;
-            let view = NodeView::of(&status.map_err(errors::of)?.found);
+            let Detailed { found, details, .. } = status.map_err(errors::of)?;
+            let view = NodeView::of(&found, &details.unwrap_or_default());
             *lock(&self.view) = Some((view, Instant::now()));
             Ok(view)
         };
@@ -242,7 +246,7 @@ impl LocalNode {
 }
 
 impl NodeView {
-    pub(crate) fn of(status: &NodeStatus) -> Self {
+    pub(crate) fn of(status: &NodeStatus, details: &Details) -> Self {
         let cluster = status.cluster.as_deref().and_then(|cluster| u128::from_str_radix(cluster, 16).ok());
         Self {
             // Its lower half.
@@ -251,6 +255,7 @@ impl NodeView {
             term: status.term,
             revision: status.revision,
             has_leader: status.leader.is_some(),
+            has_caught_up: details.own_data.as_ref().is_none_or(|data| data.later_entries.is_none()),
             is_outside: matches!(&*status.role, "removed" | "displaced" | "quarantined"),
         }
     }

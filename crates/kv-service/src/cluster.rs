@@ -7,7 +7,7 @@ use kv_store::api::{
     Backup, BackupPlace, LeaderChange, MemberAddress, MemberChange, Members, NodeAddress, NodeStatus, RequestError,
     RequestErrorKind, Response, ResponseBody,
 };
-use kv_store::protocol::{CatchingUp, Leaderless, SlowReplication};
+use kv_store::protocol::{CatchingUp, Leaderless, OwnData, SlowReplication};
 use kv_store::{Details, LevelBlocker, LevelStatus, MemberAddresses, Revision};
 use raft_core::{Configuration, Half, LogIndex, LogPosition, NodeId, RoleName, Term};
 use raft_net::{Frame, FrameKind};
@@ -47,6 +47,7 @@ pub fn status_details<M: StateMachine, W>(node: &Access<'_, M, W>) -> Details {
     details.replication = slow_replication(node).map(Box::new);
     details.trouble = node.trouble().map(|trouble| trouble.to_string());
     details.leaderless = leaderless(node).map(Box::new);
+    details.own_data = Some(Box::new(OwnData { folders_set_aside: node.folders_set_aside(), ..OwnData::default() }));
     details
 }
 

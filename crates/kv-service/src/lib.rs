@@ -39,6 +39,7 @@
 
 mod audit;
 mod backup;
+mod catch_up;
 mod clients;
 #[doc(hidden)]
 pub mod cluster;

@@ -6,6 +6,7 @@ use kv_store::protocol::ClusterNotes;
 use kv_store::{NodeMemory, NodeStatistics, ReadOptions};
 use raft_core::NodeId;
 
+use crate::catch_up::CatchUp;
 use crate::cluster::{details, node_status, status_details};
 use crate::context::{Context, Node};
 use crate::redis_data;
@@ -23,6 +24,7 @@ pub(crate) fn reply_status(
     options: ReadOptions,
     statistics: Option<&NodeStatistics>,
     memory: Option<NodeMemory>,
+    catch_up: CatchUp,
     context: &mut Context<'_, '_>,
 ) {
     let details = options.details.then(|| {
@@ -31,6 +33,11 @@ pub(crate) fn reply_status(
         details.memory = memory.map(Box::new);
         details.notes = Some(Box::new(notes(memory, context.node)));
         details.annex = Some(Box::new(redis_data::status(context.node.machine().redis())));
+
+        let own_data = details.own_data.get_or_insert_default();
+        own_data.later_entries = catch_up.later_entries(context.node);
+        own_data.has_users = context.store().is_auth_enabled();
+
         details.to_payload()
     });
     context.reply_with(id, Ok(ResponseBody::NodeStatus(node_status(context.node))), details.unwrap_or_default());

@@ -59,10 +59,11 @@ pub struct ClientRequest {
 }
 
 impl ClientRequest {
-    pub(crate) fn of_order(now: Instant, node: u64) -> Self {
+    /// A request that the service makes for itself.
+    pub(crate) fn of_service(now: Instant, purpose: PendingRead) -> Self {
         let (receipt, id) =
             (Receipt { operation: CallKind::Other, at: now }, RequestId { connection: ConnectionId(0), number: 0 });
-        Self { read: Some(PendingRead::Order(node)), ..Self::new(receipt, id, Duration::ZERO) }
+        Self { read: Some(purpose), ..Self::new(receipt, id, Duration::ZERO) }
     }
 
     pub(crate) fn new(receipt: Receipt, id: RequestId, timeout: Duration) -> Self {
@@ -126,6 +127,8 @@ pub(crate) enum PendingRead {
     Users(Box<UserCall>),
     /// Nothing is read, and no client waits: the request carries out the order for this node in the roster.
     Order(u64),
+    /// Nothing is read, and no client waits: the request shows when this process has caught up.
+    CatchUp,
     /// Nothing is read: the request is the write with this envelope, which the log of slow requests may need.
     Write(Bytes),
 }
@@ -141,7 +144,7 @@ impl PendingRead {
             Self::Events(_) | Self::Write(_) => Right::User,
             Self::Members | Self::Backup | Self::BackupStart { .. } | Self::Log(_) | Self::Order(_) => Right::Root,
             // Its keys are with the pending watch, which checks them.
-            Self::Watch => Right::None,
+            Self::Watch | Self::CatchUp => Right::None,
         }
     }
 
@@ -157,6 +160,7 @@ impl PendingRead {
             | Self::Rights(_)
             | Self::Users(_)
             | Self::Order(_)
+            | Self::CatchUp
             | Self::Write(_) => true,
         }
     }

@@ -21,6 +21,7 @@ use raft_net::{Frame, FrameKind};
 use raft_node::{Answer, Caller, ConnectionId, Failure, Replies, Service};
 
 use crate::audit::{Audit, AuditLog};
+use crate::catch_up::CatchUp;
 use crate::clients::{Clients, ForeignClients};
 use crate::cluster::MAX_TIMEOUT;
 use crate::context::{Context, Node};
@@ -57,6 +58,7 @@ pub struct ClientService {
     transfers: Transfers,
     lease_reads: LeaseReads,
     own_state: OwnState,
+    catch_up: CatchUp,
     maintenance: Maintenance,
     orders: Orders,
     latencies: Latencies,
@@ -88,6 +90,7 @@ impl ClientService {
             transfers: Transfers::default(),
             lease_reads: LeaseReads::default(),
             own_state: OwnState::default(),
+            catch_up: CatchUp::Due(Instant(0)),
             maintenance: Maintenance::default(),
             orders: Orders::default(),
             latencies: Latencies::default(),
@@ -296,6 +299,9 @@ impl Service<KvMachine> for ClientService {
             Waiting::Client(ClientRequest { read: Some(PendingRead::Order(id)), .. }) => {
                 return self.orders.handle_answer(now, id, &answer);
             }
+            Waiting::Client(ClientRequest { read: Some(PendingRead::CatchUp), .. }) => {
+                return self.catch_up.handle_answer(now, &answer);
+            }
             Waiting::Client(request) => request,
             Waiting::Upkeep => return self.maintenance.handle_answer(now, &answer),
         };
@@ -361,6 +367,7 @@ impl Service<KvMachine> for ClientService {
         // A new context, which has no outcome of a watch.
         let mut context = Context::new(now, node, replies);
         has_requested |= self.users.advance(&mut self.latencies, &mut context);
+        has_requested |= self.catch_up.advance(now, context.node);
         has_requested |= self.advance_transfers(&mut context);
         let (entries, has_ordered) = self.orders.advance(now, context.node);
         has_requested |= has_ordered;

@@ -87,6 +87,10 @@ impl Users {
         self.initial_root = Some(InitialRoot::new(hash));
     }
 
+    pub(crate) const fn has_initial_root(&self) -> bool {
+        self.initial_root.is_some()
+    }
+
     /// Takes a request about users. It continues in [`Self::handle_confirmed`].
     pub(crate) fn handle_request(
         &mut self,

@@ -17,6 +17,7 @@ pub(crate) mod completions;
 mod dial;
 mod du;
 pub(crate) mod hash;
+pub(crate) mod health;
 pub(crate) mod help;
 mod history;
 mod import;
@@ -50,6 +51,7 @@ pub(crate) const GROUPS: &[&[Spec]] = &[
     revert::COMMANDS,
     compact::COMMANDS,
     status::COMMANDS,
+    health::COMMANDS,
     hash::COMMANDS,
     top::COMMANDS,
     du::COMMANDS,

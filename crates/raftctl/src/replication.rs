@@ -43,7 +43,7 @@ impl Replication {
 }
 
 /// `writes have waited for 7s without a commit`
-pub(crate) fn stall(stall_ms: u64) -> String {
+fn stall(stall_ms: u64) -> String {
     format!("writes have waited for {} without a commit", uptime(stall_ms))
 }
 

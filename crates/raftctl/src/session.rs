@@ -14,6 +14,7 @@ pub struct Session {
     options: Options,
     reads: Consistency,
     has_checked_redis: Arc<AtomicBool>,
+    has_checked_catch_up: Arc<AtomicBool>,
 }
 
 impl Session {
@@ -32,6 +33,7 @@ impl Session {
             options,
             reads,
             has_checked_redis: Arc::default(),
+            has_checked_catch_up: Arc::default(),
         })
     }
 
@@ -70,12 +72,27 @@ impl Session {
             options: self.options.clone(),
             reads,
             has_checked_redis: Arc::clone(&self.has_checked_redis),
+            has_checked_catch_up: Arc::clone(&self.has_checked_catch_up),
         }
     }
 
     /// Returns true the first time, so that a script with a thousand empty results looks for Redis keys only once.
     pub(crate) fn should_check_redis(&self) -> bool {
         !self.has_checked_redis.swap(true, Ordering::Relaxed)
+    }
+
+    /// Says what a local read lacks if its node has restarted without a leader. It asks only the first time.
+    pub(crate) async fn lack_of_local_reads(&self) -> Option<String> {
+        if self.reads != Consistency::Local || self.has_checked_catch_up.swap(true, Ordering::Relaxed) {
+            return None;
+        }
+
+        let own_data = self.client.node_details().await?.own_data?;
+        let later_entries = own_data.later_entries.filter(|entries| *entries > 0)?;
+        Some(format!(
+            "this node has not caught up since its start, so this lacks the last {later_entries} entries of its log; start the \
+             other nodes, or if they are gone for good, `raftd recover` gets those entries"
+        ))
     }
 
     /// The consistency that `--read` has chosen.

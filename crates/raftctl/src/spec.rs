@@ -13,7 +13,7 @@ use kv_client::Consistency;
 use crate::arguments::Arguments;
 use crate::error::CommandError;
 use crate::outage;
-use crate::output::{Outcome, Output, OutputSink, Report, Sink};
+use crate::output::{Note, Outcome, Output, OutputSink, Report, Sink};
 use crate::session::Session;
 
 /// A row of the table of commands. Parsing, help, completion and the command reference are all derived from it.
@@ -238,6 +238,12 @@ impl Invocation {
         let own = self.reads.map(|reads| session.with_reads(reads));
         let session = own.as_ref().unwrap_or(session);
         let outcome = self.command.run_any(session, &mut sink).await;
+
+        let has_read =
+            outcome.is_ok() && !self.spec.writes && !matches!(self.mode(), Mode::Offline | Mode::Converts(_));
+        if has_read && let Some(lack) = session.lack_of_local_reads().await {
+            sink.send(&Note(lack));
+        }
         sink.finish()?;
 
         let Err(error) = outcome else { return Ok(outcome) };

@@ -95,6 +95,13 @@ fn fill_with_keys(folder: &Path) {
     let probe = |path| http::get(&ports.address(1), path).unwrap().0;
     until(|| ["/readyz", readiness_probe].map(probe), |statuses| *statuses == [503, 200]);
 
+    let unhealthy = ctl.clone().with("--timeout", "1s").run(&["health"]);
+    assert!(unhealthy.code == 4 && unhealthy.text().contains("the disk is full"), "{unhealthy:?}");
+
+    fill(&others);
+    let backup = ctl.run(&["backup", "-"]);
+    assert!(backup.code == 6 && backup.stderr.contains("cannot take a snapshot"), "{backup:?}");
+
     // Other files take the space of the ballast file too, and the server crashes.
     fill(&others);
     node.kill();

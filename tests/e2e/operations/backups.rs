@@ -238,3 +238,30 @@ fn a_configuration_file_describes_the_restored_node_and_excludes_the_flags() {
     assert_eq!(done(&ctl, "get color")["value"], "green");
     assert_eq!(done(&ctl, "member list")["members"][0]["peer_addr"], cluster.address(7));
 }
+
+#[test]
+fn a_finished_backup_blocks_no_later_one() {
+    let cluster = Cluster::start(1);
+
+    for step in 0..4 {
+        done(&cluster.ctl(), "incr step");
+        cluster.ctl().run(&["backup", cluster.folder().join(step.to_string()).to_str().unwrap()]).done();
+    }
+}
+
+/// The manual's way to a staging copy.
+#[test]
+fn a_restored_backup_runs_beside_its_original() {
+    let cluster = Cluster::start(3);
+    let file = cluster.folder().join("backup");
+    done(&cluster.ctl(), "set a production");
+    cluster.ctl().run(&["backup", file.to_str().unwrap()]).done();
+
+    assert_eq!(restore(&cluster, &file).code, 0);
+    let (_node, staging) = start_node_7(&cluster);
+    assert_eq!(done(&staging, "get a")["value"], "production");
+    done(&staging, "set a staging");
+
+    assert_eq!(done(&cluster.ctl(), "get a")["value"], "production");
+    assert_ne!(done(&staging, "status")["cluster"], done(&cluster.ctl(), "status")["cluster"]);
+}

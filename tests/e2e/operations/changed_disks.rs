@@ -158,6 +158,93 @@ fn a_rolled_back_node_does_not_count_until_it_has_rejoined() {
     until(|| cluster.ctl().run(&["member", "add", &cluster.member(3), "--wait"]), |answer| answer.code == 0);
     cluster.node(1).kill();
     assert_eq!(done(&cluster.ctl(), "get a")["value"], "2");
+
+    // What it has given up is still there, until the operator deletes it.
+    let problems = |cluster: &Cluster| done(&cluster.ctl(), "status")["problems"].to_string();
+    assert!(problems(&cluster).contains("node 3 has set the data of a former disk aside"));
+    let mut paths = fs::read_dir(cluster.node(3).data()).unwrap().map(|entry| entry.unwrap().path());
+    let folder = paths.find(|path| path.is_dir()).unwrap();
+    let log = super::run(&["log", "--data-dir", folder.to_str().unwrap()]);
+    assert!(log.code == 0 && log.stdout.contains(r#""a""#), "{}{}", log.stdout, log.stderr);
+
+    fs::remove_dir_all(folder).unwrap();
+    until(|| problems(&cluster), |problems| !problems.contains("aside"));
+}
+
+#[test]
+fn after_a_majority_was_rolled_back_both_histories_are_kept_and_reported() {
+    let mut cluster = Cluster::start(3);
+    cluster.common_hash();
+    let images = [2, 3].map(|id| (id, cluster.folder().join(format!("image-{id}"))));
+    for (id, image) in &images {
+        while_paused(cluster.node(*id), |data| copy_files(data, image));
+    }
+
+    for _ in 0..10 {
+        done(&cluster.ctl_of(1), "set order written-today");
+    }
+    cluster.common_hash();
+    assert!(cluster.node(1).terminate().success());
+    for (id, _) in &images {
+        cluster.node(*id).kill();
+    }
+    for (id, image) in images {
+        fs::remove_dir_all(cluster.node(id).data()).unwrap();
+        fs::rename(image, cluster.node(id).data()).unwrap();
+        cluster.node(id).start();
+    }
+    done(&cluster.ctl_of(2), "set order written-later");
+
+    // Whichever side has the higher term leads, and the other one raises the alarm.
+    cluster.node(1).start();
+    until(|| done(&cluster.ctl(), "status"), |status| status["problems"].to_string().contains("choose a history"));
+
+    for (id, value) in [(1, "written-today"), (2, "written-later")] {
+        cluster.node(id).kill();
+        let log = super::run(&["log", "--data-dir", cluster.node(id).data().to_str().unwrap()]);
+        assert!(log.stdout.contains(value), "{}", log.stdout);
+    }
+}
+
+#[test]
+fn a_copy_of_a_running_cluster_takes_no_part() {
+    let mut cluster = Cluster::start(3);
+    cluster.common_hash();
+    let mut copy = Cluster::new(3, &[]);
+    for id in cluster.ids() {
+        while_paused(cluster.node(id), |data| copy_files(data, copy.node(id).data()));
+    }
+
+    // The copy of this one would find its place free.
+    cluster.node(3).kill();
+    copy.node(1).start();
+    copy.node(3).start();
+    copy.node(3).wait_for_log("belongs to a copy of a running cluster");
+
+    cluster.node(3).start();
+    done(&cluster.ctl_of(3), "set order 1");
+    cluster.common_hash();
+    assert!(!cluster.log_of(3).contains("rolled back"));
+}
+
+#[test]
+fn a_node_that_cannot_create_its_directory_again_keeps_its_data_until_it_can() {
+    let mut cluster = Cluster::start(1);
+    let ctl = cluster.ctl();
+    let node = cluster.node(1);
+    done(&ctl, "set color green");
+
+    // Permissions would not hinder root.
+    while_paused(node, |data| fs::remove_dir_all(data).and_then(|()| fs::write(data, "")).unwrap());
+    node.wait_for_log("cannot be created again");
+    until(|| ctl.run(&["incr", "count"]), |answer| answer.code == 6);
+    assert_eq!(done(&ctl, "get color")["value"], "green");
+
+    fs::remove_file(node.data()).unwrap();
+    node.wait_for_log(COMPLETE);
+    node.kill();
+    node.start();
+    assert_eq!(done(&ctl, "get color")["value"], "green");
 }
 
 #[test]

@@ -24,6 +24,7 @@ mod own_machine;
 mod probes_and_metrics;
 mod repairs;
 mod resource_limits;
+mod restarts;
 mod revert_from_backup;
 mod revert_safety;
 mod shared_port;

@@ -10,6 +10,7 @@ use kv_client::{Client, Consistency, ErrorKind, Op, OpResult, Put, PutLease, Rev
 use kv_store::protocol::Wanted;
 
 use super::{Answer, Call};
+use crate::node::NodeView;
 use crate::reading;
 use crate::translate::range::Selection;
 use crate::translate::results::{self, WantedRead};
@@ -18,7 +19,7 @@ use crate::transport::{RequestStream, Sink};
 
 pub(crate) async fn range(call: &Call, request: &RangeRequest) -> Result<Answer<RangeResponse>, Status> {
     let (selection, keys) = (Selection::of(request)?, keys(&request.key, &request.range_end));
-    let (at, consistency) = (revision(request.revision), consistency(request.serializable));
+    let (at, consistency) = (revision(request.revision), consistency(call.view, request.serializable));
     let known_count = at.filter(|_| selection.is_page()).and_then(|at| call.node.remainders().count(at, &keys));
     let wanted = Wanted { count: known_count.is_none(), ..selection.wanted() };
     let mut pages = call.client().await?.pages(keys.clone(), at, wanted, consistency);
@@ -53,7 +54,7 @@ pub(crate) async fn range_stream(call: Call, mut requests: RequestStream, mut si
     let value_part = if selection.has_values { Wanted::WHOLE_VALUES } else { Wanted::NO_VALUES };
     let wanted = Wanted { limit: selection.limit, value_part, ..selection.wanted() };
     let (keys, at) = (keys(&request.key, &request.range_end), revision(request.revision));
-    let mut pages = call.client().await?.pages(keys, at, wanted, consistency(request.serializable));
+    let mut pages = call.client().await?.pages(keys, at, wanted, consistency(call.view, request.serializable));
     while let Some(page) = pages.next().await.map_err(|error| call.failure(error))? {
         let kvs: Vec<_> = page.into_iter().map(|listed| key_value(listed.item)).collect();
         let part = if pages.has_ended() {
@@ -121,7 +122,7 @@ pub(crate) async fn txn(call: &Call, request: &TxnRequest) -> Result<Answer<TxnR
     let max_operations = call.node.max_txn_operations.get().copied().unwrap_or(txn::MAX_OPERATIONS);
     let op = txn::operation(request, max_operations)?;
     let client = call.client().await?;
-    let ran = client.run(&op, consistency(txn::is_serializable(request))).await;
+    let ran = client.run(&op, consistency(call.view, txn::is_serializable(request))).await;
     let mut ran = ran.map_err(|error| call.failure(error))?;
     let has_written = ran.has_changed;
     let before = if has_written { ran.revision.previous() } else { ran.revision };
@@ -162,6 +163,6 @@ pub(crate) async fn compact(call: Call, request: CompactionRequest) -> Result<He
 }
 
 /// A lease read is linearizable, and cheaper only if the operator has enabled leases.
-const fn consistency(is_serializable: bool) -> Consistency {
-    if is_serializable { Consistency::Local } else { Consistency::Lease }
+const fn consistency(node: NodeView, is_serializable: bool) -> Consistency {
+    if is_serializable && node.has_caught_up { Consistency::Local } else { Consistency::Lease }
 }

@@ -7,6 +7,7 @@ use etcd_api::{
 use kv_client::ErrorKind;
 use kv_store::protocol::RosterChange;
 
+use super::rights::{require_name, require_root};
 use super::{Call, Local};
 use crate::ETCD_VERSION;
 use crate::node::{Identity, NodeView};
@@ -14,13 +15,16 @@ use crate::translate::{errors, number, revision};
 
 pub(crate) async fn status(call: Call, _: Empty) -> Result<StatusResponse, Status> {
     let local = call.local().await?;
+    require_name(&call, &local).await?;
+
     let alarms = alarms(&local).into_iter().map(|id| format!("memberID:{id} alarm:NOSPACE "));
     let Local { status, details, .. } = local;
+    let header = NodeView::of(&status, &details).header(status.revision);
     // As in etcd, an empty store takes a page.
     let size =
         number(details.statistics.map_or(0, |statistics| statistics.live_bytes + statistics.history_bytes)).max(4_096);
     Ok(StatusResponse {
-        header: NodeView::of(&status).header(status.revision),
+        header,
         version: ETCD_VERSION.to_owned(),
         db_size: size,
         leader: status.leader.unwrap_or_default(),
@@ -49,10 +53,17 @@ fn alarms(Local { status, notes, .. }: &Local) -> Vec<u64> {
 /// The alarm of a full node ends once there is room, whether it is cleared or not.
 pub(crate) async fn alarm(call: Call, request: AlarmChange) -> Result<AlarmResponse, Status> {
     let AlarmChange { action, member_id, alarm } = request;
+    let local = call.local().await?;
+    if action == alarm_action::GET {
+        require_name(&call, &local).await?;
+    } else {
+        require_root(&call, &local).await?;
+    }
+
     if (action, alarm) == (alarm_action::ACTIVATE, alarm_type::CORRUPT) {
         return Err(Status::new(Code::Unimplemented, "raftd has no alarm CORRUPT; a corrupt node is quarantined"));
     }
-    let (local, is_raised) = (call.local().await?, action == alarm_action::ACTIVATE);
+    let is_raised = action == alarm_action::ACTIVATE;
     let members = match (action, alarm) {
         (alarm_action::GET, alarm_type::NONE | alarm_type::NOSPACE) => alarms(&local),
         (alarm_action::ACTIVATE | alarm_action::DEACTIVATE, alarm_type::NOSPACE) => {
@@ -70,7 +81,10 @@ pub(crate) async fn alarm(call: Call, request: AlarmChange) -> Result<AlarmRespo
 
 /// There is no file to defragment.
 pub(crate) async fn defragment(call: Call, _: Empty) -> Result<HeaderResponse, Status> {
-    Ok(HeaderResponse { header: call.present_header().await? })
+    let local = call.local().await?;
+    require_root(&call, &local).await?;
+
+    Ok(call.done(local.status.revision))
 }
 
 pub(crate) async fn hash(call: Call, request: HashRequest) -> Result<HashResponse, Status> {

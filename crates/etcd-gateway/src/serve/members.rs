@@ -2,10 +2,13 @@
 
 use std::time::Duration;
 
-use etcd_api::{Code, Empty, Member, MemberAddRequest, MemberAddResponse, MemberListResponse, MemberRequest, Status};
+use etcd_api::{
+    Code, Member, MemberAddRequest, MemberAddResponse, MemberListRequest, MemberListResponse, MemberRequest, Status,
+};
 use kv_store::protocol::{MemberRecord, Order, RosterChange};
 use tokio::time::{sleep, timeout};
 
+use super::rights::require_name;
 use super::{Call, Local};
 use crate::node::Identity;
 use crate::translate::errors;
@@ -17,9 +20,16 @@ const POLL_PAUSE: Duration = Duration::from_millis(20);
 /// How many voters a cluster may have, and how many learners. An order to add another one would wait for good.
 const MAX_OF_A_KIND: usize = 9;
 
-pub(crate) async fn list(call: Call, _: Empty) -> Result<MemberListResponse, Status> {
-    try_to_catch_up(&call).await;
-    listed(&call).await
+pub(crate) async fn list(call: Call, request: MemberListRequest) -> Result<MemberListResponse, Status> {
+    if request.linearizable {
+        catch_up(&call).await?;
+    } else {
+        try_to_catch_up(&call).await;
+    }
+
+    let local = call.local().await?;
+    require_name(&call, &local).await?;
+    Ok(response(&call, &local))
 }
 
 pub(crate) async fn add(call: Call, request: MemberAddRequest) -> Result<MemberAddResponse, Status> {

@@ -54,6 +54,12 @@ struct Local {
     notes: ClusterNotes,
 }
 
+impl Local {
+    fn has_users(&self) -> bool {
+        self.details.own_data.as_ref().is_some_and(|data| data.has_users)
+    }
+}
+
 impl Call {
     async fn local(&self) -> Result<Local, Status> {
         let Detailed { found, details, .. } =

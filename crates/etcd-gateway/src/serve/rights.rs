@@ -1,15 +1,38 @@
-//! The reads that etcd allows every user, and the native API only root: one's own account, and leases with readable keys.
+//! Where etcd's rights differ from those of the native API.
 //!
-//! The gateway reads these as the node, and checks here what the caller may see of them.
+//! etcd allows every user to read the own account, and leases with readable keys. The gateway reads these as the node, and checks
+//! here what the caller may see of them. And etcd wants a user for what the native status tells anybody.
 
 use bytes::Bytes;
 use etcd_api::Status;
 use kv_client::{Client, Directory, Keys};
 use kv_store::auth::ROOT;
 
-use super::Call;
+use super::{Call, Local};
 use crate::node::Identity;
 use crate::translate::errors;
+
+/// Checks that the caller has a name, if users are enabled. As in etcd, that of a certificate need not be a user's.
+pub(super) async fn require_name(call: &Call, local: &Local) -> Result<(), Status> {
+    match &call.identity {
+        Identity::Anonymous if local.has_users() => Err(errors::USER_EMPTY),
+        Identity::Token(_) if local.has_users() => {
+            let client = call.node.shared_client(&call.identity)?;
+            client.readable_keys().await.map(drop).map_err(|error| call.failure(error))
+        }
+        Identity::Anonymous | Identity::Token(_) | Identity::User(_) | Identity::Owner => Ok(()),
+    }
+}
+
+/// Checks that the caller has the role `root`, if users are enabled. The node decides about the hash, which needs no leader either.
+pub(super) async fn require_root(call: &Call, local: &Local) -> Result<(), Status> {
+    if !local.has_users() {
+        return Ok(());
+    }
+
+    let client = call.node.shared_client(&call.identity)?;
+    client.node_state_hash(None).await.map(drop).map_err(|error| call.failure(error))
+}
 
 /// Returns the caller's own user and roles if it is a user without the role `root`. The node decides about any other caller.
 pub(super) async fn limited_account(call: &Call) -> Result<Option<Directory>, Status> {

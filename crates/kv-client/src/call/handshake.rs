@@ -27,6 +27,8 @@ struct Known {
     time: Option<(Stamp, Instant)>,
     /// The cluster that each endpoint has named in its latest handshake.
     endpoints: BTreeMap<String, Option<u128>>,
+    /// Why the latest handshake has failed, for each address at which a server has answered it.
+    rejections: BTreeMap<String, String>,
 }
 
 /// The server's part of a handshake, beside the time. Empty for a connection that was open already.
@@ -70,6 +72,18 @@ impl KnownCluster {
     /// Notes the result of a handshake with an endpoint, even of a rejected one.
     pub(crate) fn note_endpoint(&self, address: &str, cluster: Option<u128>) {
         self.known().endpoints.insert(address.to_owned(), cluster);
+    }
+
+    /// Notes whether a server has answered the latest handshake at `address` with an error.
+    pub(crate) fn note_rejection(&self, address: &str, rejection: Option<String>) {
+        match rejection {
+            Some(rejection) => self.known().rejections.insert(address.to_owned(), rejection),
+            None => self.known().rejections.remove(address),
+        };
+    }
+
+    pub(crate) fn rejection_at(&self, address: &str) -> Option<String> {
+        self.known().rejections.get(address).cloned()
     }
 
     /// The endpoints that belong to other clusters, by the IDs of those.

@@ -1,5 +1,7 @@
 //! Opens one connection, and measures its round trip.
 
+use std::error::Error;
+use std::io;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -102,6 +104,9 @@ impl Opener {
             let cluster = opened.as_ref().map_or_else(cluster_in_rejection, |(_, welcome, _)| welcome.cluster);
             self.state.cluster().note_endpoint(dialer.address(), cluster);
         }
+        let rejection = opened.as_ref().err().filter(|error| shows_a_server(error));
+        self.state.cluster().note_rejection(dialer.address(), rejection.map(ToString::to_string));
+
         let (framed, welcome, _) = opened.map_err(|error| error.to_string())?;
 
         // TCP's handshake may include a slow name server or an outage, and the rest a busy node. Each takes a round trip.
@@ -117,6 +122,17 @@ impl Opener {
         self.state.routing().distances.note(dialer.address(), distance);
         Ok((PooledConnection { connection: Arc::new(connection), greeting }, welcome.cluster.is_some()))
     }
+}
+
+/// Whether a server of this cluster may have answered. A connection that is merely closed may have ended at a proxy.
+fn shows_a_server(error: &ConnectError) -> bool {
+    let mut causes = std::iter::successors(Some(error as &dyn Error), |error| (*error).source());
+    let is_of_tls = |cause: &(dyn Error + 'static)| {
+        cause.downcast_ref::<io::Error>().is_some_and(|cause| cause.kind() == io::ErrorKind::InvalidData)
+    };
+
+    let is_refusal = matches!(error, ConnectError::Refused { .. }) && cluster_in_rejection(error).is_none();
+    is_refusal || causes.any(is_of_tls)
 }
 
 /// The cluster of a server that has rejected this client as one of another.

@@ -131,6 +131,7 @@ impl ClientService {
                 | PendingRead::BackupStart { .. }
                 | PendingRead::Events(_)
                 | PendingRead::Order(_)
+                | PendingRead::CatchUp
                 | PendingRead::Write(_),
             )
             | None => {}
@@ -177,7 +178,7 @@ impl ClientService {
             PendingRead::Events(wanted) => {
                 self.last_effort = recording::reply(&request, wanted, &mut self.users, context)?;
             }
-            PendingRead::BackupStart { .. } | PendingRead::Order(_) | PendingRead::Write(_) => {
+            PendingRead::BackupStart { .. } | PendingRead::Order(_) | PendingRead::CatchUp | PendingRead::Write(_) => {
                 unreachable!("these wait for other answers")
             }
             PendingRead::Watch => self.watches.start_pending(&request, &self.users.callers, context)?,

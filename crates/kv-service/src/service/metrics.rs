@@ -2,12 +2,17 @@
 
 use std::time::Duration;
 
+use kv_store::protocol::LogEntry;
 use kv_store::{KvStore, NodeMemory, NodeStatistics, auth};
+use raft_core::{Entry, Log, Payload};
+use raft_node::Replica;
 use raft_node::metrics::Limit;
 
 use super::{ClientService, MAX_TIMEOUT};
+use crate::catch_up::CatchUp;
 use crate::latencies::Latencies;
 use crate::log_copy::Archivers;
+use crate::machine::KvMachine;
 
 #[doc(hidden)]
 impl ClientService {
@@ -22,6 +27,24 @@ impl ClientService {
 
     pub const fn archivers(&self) -> Archivers {
         self.archivers
+    }
+
+    /// Whether the node has applied all that was acknowledged before its start.
+    pub fn has_caught_up(&self) -> bool {
+        self.catch_up == CatchUp::Done
+    }
+
+    /// Whether users are enabled, or may be once the node has applied its log.
+    pub fn expects_users<W>(&self, replica: &Replica<KvMachine, W>) -> bool {
+        let changes_users =
+            |entry: &Entry| matches!(&entry.payload, Payload::Command(command) if LogEntry::may_change_users(command));
+        let has_them_in_log =
+            |log: &Log| log.range(replica.applied_index().next(), log.last_index()).any(changes_users);
+
+        let is_waiting = !self.has_caught_up() && replica.leader().is_none();
+        let are_awaited =
+            || self.users.has_initial_root() || replica.raft().is_some_and(|raft| has_them_in_log(raft.log()));
+        replica.machine().store().is_auth_enabled() || (is_waiting && are_awaited())
     }
 
     /// Sets what is sent with this node's status. The service cannot measure the process or the disk itself.

@@ -84,7 +84,7 @@ impl ClientService {
             }
             ApiCall::Users(call) => self.users.handle_request(request, call, context)?,
             ApiCall::Status(options) => {
-                members::reply_status(id, options, self.statistics.as_deref(), self.memory, context)
+                members::reply_status(id, options, self.statistics.as_deref(), self.memory, self.catch_up, context)
             }
             ApiCall::Events(wanted) => recording::request(request, &wanted, context),
             ApiCall::StateHash(revision) => {

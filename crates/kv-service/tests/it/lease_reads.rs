@@ -12,6 +12,9 @@ use crate::cluster::{Cluster, FIRST, formed, send};
 
 const LEASE: Duration = Duration::from_secs(1);
 
+/// The read by which a node learns that it has caught up after its start.
+const OWN_READS: u64 = 1;
+
 /// A single node, which has a lease.
 fn leading() -> Cluster {
     let mut cluster = formed(1, |config| NodeConfig { read_lease: Some(LEASE), ..config });
@@ -24,12 +27,12 @@ fn ask(cluster: &mut Cluster) {
     send(cluster, FIRST, ConnectionId(1), body, Bytes::new());
 }
 
-/// Executes the node's actions. Returns the number of responses, and of all reads that were confirmed by a majority.
+/// Executes the node's actions. Returns the number of responses, and of the clients' reads that were confirmed by a majority.
 fn settle(cluster: &mut Cluster) -> (usize, u64) {
     cluster.flush(FIRST);
     cluster.drain();
     let node = cluster.running_mut(FIRST);
-    (std::mem::take(&mut node.frames).len(), node.server.replica().counters().reads)
+    (std::mem::take(&mut node.frames).len(), node.server.replica().counters().reads - OWN_READS)
 }
 
 /// A process may be paused right after it has read the value, long enough for others to elect a leader and to write. So

@@ -76,6 +76,22 @@ pub struct Details {
     #[doc(hidden)]
     #[serde(skip)]
     pub leaderless: Option<Box<Leaderless>>,
+    /// For `raftctl` and a gateway. Only with the node's status, and not from releases up to 0.1.5.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub own_data: Option<Box<OwnData>>,
+}
+
+/// What a node says of its own copy of the data. Not covered by the compatibility promise.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OwnData {
+    /// Until it has caught up with a leader since its start: how many entries of its log its state lacks.
+    pub later_entries: Option<u64>,
+    /// Whether users are enabled in its state.
+    pub has_users: bool,
+    /// The folders in its data directory that hold what it has given up.
+    pub folders_set_aside: Vec<String>,
 }
 
 /// What a node without a leader is waiting for. For `raftctl`; not covered by the compatibility promise.
@@ -214,13 +230,16 @@ impl Details {
     /// The payload of a response.
     #[must_use]
     pub fn to_payload(&self) -> Bytes {
+        let Self { notes, annex, replication, trouble, leaderless, own_data, .. } = self;
+
         // Only the last fields can be omitted.
-        let hidden = match (&self.notes, &self.annex, &self.replication, &self.trouble, &self.leaderless) {
-            (None, None, None, None, None) => return encoded(self),
-            (notes, None, None, None, None) => encoded(notes),
-            (notes, annex, None, None, None) => encoded(&(notes, annex)),
-            (notes, annex, replication, None, None) => encoded(&(notes, annex, replication)),
-            (notes, annex, replication, trouble, None) => encoded(&(notes, annex, replication, trouble)),
+        let hidden = match (notes, annex, replication, trouble, leaderless, own_data) {
+            (None, None, None, None, None, None) => return encoded(self),
+            (notes, None, None, None, None, None) => encoded(notes),
+            (notes, annex, None, None, None, None) => encoded(&(notes, annex)),
+            (notes, annex, replication, None, None, None) => encoded(&(notes, annex, replication)),
+            (notes, annex, replication, trouble, None, None) => encoded(&(notes, annex, replication, trouble)),
+            (.., None) => encoded(&(notes, annex, replication, trouble, leaderless)),
             all => encoded(&all),
         };
         let public = if self.memory.is_some() { encoded(self) } else { encoded(&(self, &self.memory)) };
@@ -239,7 +258,8 @@ impl Details {
         let (annex, later) = postcard::take_from_bytes(later).unwrap_or_default();
         let (replication, later) = postcard::take_from_bytes(later).unwrap_or_default();
         let (trouble, later) = postcard::take_from_bytes(later).unwrap_or_default();
-        let leaderless = postcard::from_bytes(later).unwrap_or_default();
+        let (leaderless, later) = postcard::take_from_bytes(later).unwrap_or_default();
+        let own_data = postcard::from_bytes(later).unwrap_or_default();
         Some(Self {
             expiries,
             lease_keys,
@@ -252,6 +272,7 @@ impl Details {
             replication,
             trouble,
             leaderless,
+            own_data,
         })
     }
 }
@@ -323,7 +344,14 @@ mod tests {
         let leaderless = Some(Box::new(Leaderless { lasted_ms: 9, voter_sets: vec![vec![3, 4]] }));
         let without_leader = Details { leaderless, ..with_trouble.clone() };
         assert_eq!(without_leader.to_payload()[..], *[&with_trouble.to_payload()[..], &[1, 9, 1, 2, 3, 4]].concat());
+        let own_data = OwnData { later_entries: Some(5), has_users: true, folders_set_aside: vec!["f".into()] };
+        let with_own_data = Details { own_data: Some(Box::new(own_data)), ..without_leader.clone() };
+        assert_eq!(
+            with_own_data.to_payload()[..],
+            *[&without_leader.to_payload()[..], &[1, 1, 5, 1, 1, 1, b'f']].concat()
+        );
         for details in [
+            with_own_data,
             without_leader,
             with_trouble,
             with_replication,

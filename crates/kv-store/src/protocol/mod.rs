@@ -41,8 +41,8 @@ pub use self::auth_request::{AuthRequest, AuthResponse, AuthStatus, Token};
 pub use self::call::{ApiCall, UserCall};
 pub use self::compat::{Action, Attributed, Entry, Envelope, OpEnvelope};
 pub use self::details::{
-    CatchingUp, ClusterNotes, Details, Expiry, Leaderless, LevelBlocker, LevelStatus, MemberAddresses, ReadOptions,
-    SlowReplication,
+    CatchingUp, ClusterNotes, Details, Expiry, Leaderless, LevelBlocker, LevelStatus, MemberAddresses, OwnData,
+    ReadOptions, SlowReplication,
 };
 pub use self::entry::LogEntry;
 pub use self::entry_text::EntryText;

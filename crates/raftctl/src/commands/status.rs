@@ -1,12 +1,12 @@
-//! The commands that check on the cluster: `status` and `health`.
+//! `status`: what every node says of itself, and what keeps the cluster from serving.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use kv_client::{ClusterStatus, LevelBlocker, LevelStatus, NodeMemory, NodeReport, Overview, ScanRequest};
+use kv_client::{ClusterStatus, LevelBlocker, LevelStatus, NodeMemory, NodeReport, Overview};
 use kv_store::protocol::AnnexStatus;
 
-use crate::error::{CommandError, FailureKind};
+use crate::error::CommandError;
 use crate::outage::Problems;
 use crate::output::escape::harmless;
 use crate::output::json::{Json, joined, json, optional};
@@ -14,31 +14,17 @@ use crate::output::text::{Text, table};
 use crate::output::units::size;
 use crate::output::{Note, Report, Sink};
 use crate::redis_data;
-use crate::replication::{self, Replication};
+use crate::replication::Replication;
 use crate::session::Session;
 use crate::spec::{Command, Spec};
 
-pub(super) const COMMANDS: &[Spec] = &[
-    Spec {
-        name: "status",
-        summary: "show every node: role, term, indexes; works without a quorum",
-        examples: &["status"],
-        parse: |_| Ok(Box::new(ShowStatus)),
-        ..Spec::DEFAULT
-    },
-    Spec {
-        name: "health",
-        summary: "check that the cluster serves linearizable reads and commits writes",
-        notes: "Exit code 0 if a linearizable read succeeds within --timeout, whatever --read is, and the node\n\
-                is not stalled, behind or failing all writes; else the code of the failure. It writes nothing.\n\
-                For health probes: `status` also succeeds without a leader.",
-        examples: &["health"],
-        parse: |_| Ok(Box::new(CheckHealth)),
-        ..Spec::DEFAULT
-    },
-];
-
-// --- status ----------------------------------------------------------------------------------------------------------
+pub(super) const COMMANDS: &[Spec] = &[Spec {
+    name: "status",
+    summary: "show every node: role, term, indexes; works without a quorum",
+    examples: &["status"],
+    parse: |_| Ok(Box::new(ShowStatus)),
+    ..Spec::DEFAULT
+}];
 
 #[derive(Debug)]
 pub(crate) struct ShowStatus;
@@ -245,46 +231,6 @@ pub(crate) fn node_object(node: &Node) -> Json {
     joined([json!({"id": node.id, "addr": node.address, "reachable": node.state.is_some()}), state])
 }
 
-// --- health ----------------------------------------------------------------------------------------------------------
-
-#[derive(Debug)]
-pub(crate) struct CheckHealth;
-
-impl Command for CheckHealth {
-    type Report = Healthy;
-
-    /// Makes a linearizable read of an empty range, which needs no user. Reads can succeed while no write does.
-    async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Healthy, CommandError> {
-        let no_key = ScanRequest { from: Some("b".into()), ..ScanRequest::new("a").limit(1) };
-        let revision = session.client().scan(no_key).await?.revision.0;
-
-        let details = session.client().node_details().await.unwrap_or_default();
-        if let Some(stall_ms) = details.replication.and_then(|slow| slow.commit_stall_ms) {
-            let cure = "see `status`, and check the disks and the links between the nodes";
-            return Err(CommandError::new(FailureKind::Timeout, format!("{}; {cure}", replication::stall(stall_ms))));
-        }
-        if let Some(trouble) = details.trouble {
-            return Err(CommandError::new(FailureKind::Timeout, trouble));
-        }
-
-        Ok(Healthy { revision })
-    }
-}
-
-pub(crate) struct Healthy {
-    revision: u64,
-}
-
-impl Report for Healthy {
-    fn text(&self, _: bool) -> Text {
-        Text::line(format!("healthy, revision {}", self.revision))
-    }
-
-    fn json(&self) -> Json {
-        json!({"ok": true, "op": "health", "revision": self.revision})
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -309,10 +255,5 @@ mod tests {
                 r#""feature_level":{"level":0,"supported":1,"blocked_by":[{"id":3,"reason":"held"}]}}"#
             ),
         );
-    }
-
-    #[test]
-    fn health_reports_the_revision() {
-        assert_eq!(Healthy { revision: 80 }.json().to_string(), r#"{"ok":true,"op":"health","revision":80}"#);
     }
 }

@@ -11,6 +11,7 @@ use crate::commands::bench::Plan;
 use crate::commands::completions::Completions;
 pub use crate::commands::completions::Shell;
 use crate::commands::hash::CompareHashes;
+use crate::commands::health::CheckHealth;
 use crate::commands::help::Help;
 pub use crate::commands::kv::ValueSource;
 use crate::commands::kv::{CompareAndSwap, Get, Increment, RAW_RUNS_ALONE, STANDARD_INPUT_RUNS_ALONE, Set};
@@ -18,7 +19,7 @@ use crate::commands::lease::Lease;
 use crate::commands::member::{Member, TransferLeadership};
 use crate::commands::range::{Delete, Scan};
 pub use crate::commands::repl::ShellCommand;
-use crate::commands::status::{CheckHealth, ShowStatus};
+use crate::commands::status::ShowStatus;
 use crate::commands::top::Top;
 use crate::commands::txn::Transact;
 use crate::commands::watch::Watch;
@@ -257,7 +258,7 @@ impl Command {
     fn other(invocation: &Invocation) -> Option<Self> {
         Some(if invocation.downcast::<ShowStatus>().is_some() || invocation.downcast::<Top>().is_some() {
             Self::Status
-        } else if let Some(CheckHealth) = invocation.downcast() {
+        } else if let Some(CheckHealth { without: None }) = invocation.downcast() {
             Self::Scan { prefix: Vec::new(), from: None, limit: 1, keys_only: true, revision: None }
         } else if let Some(&CompareHashes { revision }) = invocation.downcast() {
             Self::Hash { revision }

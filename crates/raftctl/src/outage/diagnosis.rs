@@ -29,6 +29,8 @@ pub(crate) enum Outage {
     NotJoined { id: u64 },
     /// Too few voters respond.
     NoMajority(Attendance),
+    /// Enough voters run, but this one cannot be asked. The other nodes may have the same error with it.
+    Rejecting { member: Member, error: String },
     /// Too few voters respond with their data. The others can rejoin only through a leader.
     LostData(Attendance),
     /// Enough voters respond, and yet there is no leader.
@@ -97,6 +99,13 @@ impl Outage {
         })
     }
 
+    /// The nodes that run, but cannot be asked.
+    pub(super) fn rejections(overview: &Overview) -> impl Iterator<Item = Self> {
+        let rejection =
+            |(id, error): (&u64, &String)| Self::Rejecting { member: Member::of(overview, *id), error: error.clone() };
+        overview.rejections.iter().map(rejection)
+    }
+
     /// The cause that a node knows itself.
     pub(super) fn trouble(overview: &Overview, id: u64) -> Option<Self> {
         let text = overview.conditions.get(&id)?.trouble.clone().filter(|text| !text.starts_with(NO_LEADER))?;
@@ -116,6 +125,10 @@ impl Outage {
         let sets = voter_sets(status, condition)?;
         let attendances = sets.iter().map(|voters| Attendance::of(overview, voters, status.cluster.as_deref()));
         let attendance = attendances.max_by_key(Attendance::shortfall)?;
+        let running = attendance.silent.iter().filter(|member| overview.rejections.contains_key(&member.id));
+        if (1..=running.count()).contains(&attendance.shortfall()) {
+            return Self::rejections(overview).next();
+        }
 
         Some(if status.cluster.is_none() {
             Self::NotFormed(attendance)

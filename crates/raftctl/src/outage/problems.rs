@@ -39,20 +39,25 @@ impl Problems {
         let nodes = overview.conditions.keys().filter(|id| !is_covered(**id));
         let troubles = Vec::from_iter(nodes.filter_map(|id| Outage::trouble(overview, *id)));
 
-        let mut found = Vec::from_iter(outage.iter().filter(|outage| !troubles.contains(outage)).map(Problem::of));
-        found.extend(troubles.iter().map(Problem::of));
+        let of_nodes = Vec::from_iter(troubles.iter().cloned().chain(Outage::rejections(overview)));
+
+        let mut found = Vec::from_iter(outage.iter().filter(|outage| !of_nodes.contains(outage)).map(Problem::of));
+        found.extend(of_nodes.iter().map(Problem::of));
         found.extend(full_nodes(overview));
 
         // The other diagnoses already name the nodes to start.
-        if !has_leader && matches!(outage, None | Some(Outage::Trouble { .. } | Outage::NoElection(_))) {
+        if !has_leader
+            && matches!(outage, None | Some(Outage::Trouble { .. } | Outage::Rejecting { .. } | Outage::NoElection(_)))
+        {
             found.extend(silent_nodes(overview));
         }
         if !has_leader && found.is_empty() {
             found.push(Problem::new("no node knows a leader", "if that lasts, read the logs of the nodes"));
         }
+        found.extend(folders_set_aside(overview));
 
         let lacks_majority = matches!(outage, Some(Outage::NoMajority(_) | Outage::LostData(_)));
-        let is_blocked = !has_leader && !troubles.is_empty();
+        let is_blocked = !has_leader && !troubles.is_empty() && overview.rejections.is_empty();
         let is_advised = found.iter().any(Problem::advises_recovery);
         Self { found, may_need_recovery: lacks_majority || is_blocked || is_advised }
     }
@@ -106,8 +111,20 @@ fn full_nodes(overview: &Overview) -> Option<Problem> {
     (!nodes.is_empty()).then(|| Problem::new(&cause, next_step))
 }
 
+fn folders_set_aside(overview: &Overview) -> impl Iterator<Item = Problem> {
+    overview.conditions.iter().filter(|(_, condition)| !condition.folders_set_aside.is_empty()).map(
+        |(id, condition)| {
+            let folders = condition.folders_set_aside.join(" and ");
+            let cause =
+                format!("node {id} has set the data of a former disk aside, in {folders} of its data directory");
+            Problem::new(&cause, "read it with `raftd log --data-dir`, and delete it once no write is missed")
+        },
+    )
+}
+
 fn silent_nodes(overview: &Overview) -> Option<Problem> {
     let silent = overview.cluster.nodes.iter().filter(|node| node.status.is_none());
+    let silent = silent.filter(|node| !overview.rejections.contains_key(&node.id));
     let nodes = Vec::from_iter(silent.map(|node| Member::of(overview, node.id)));
 
     let next_step = format!("start or reconnect {}", list(&nodes, "and"));

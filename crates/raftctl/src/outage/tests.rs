@@ -39,6 +39,7 @@ fn overview(responding: &[u64], voter_sets: &[&[u64]]) -> Overview {
         replication: BTreeMap::new(),
         conditions: responding.iter().map(|id| (*id, condition(*id))).collect(),
         foreign_endpoints: BTreeMap::new(),
+        rejections: BTreeMap::new(),
     }
 }
 
@@ -137,4 +138,17 @@ fn a_recovery_is_never_suggested_lightly() {
     overview.conditions.get_mut(&2).unwrap().trouble = Some("the state is unusable; restore a backup".into());
     let text = Problems::of(&overview).text();
     assert!(text.contains("gone for good") && text.contains("loses all writes since"), "{text}");
+}
+
+#[test]
+fn nodes_that_run_are_neither_started_nor_recovered() {
+    let mut overview = overview(&[1], &[&[1, 2, 3, 4, 5]]);
+    overview.rejections.insert(2, "its certificate has expired".into());
+    let text = Problems::of(&overview).text();
+    assert!(text.contains("node 2 runs, but cannot be asked: its certificate") && text.contains("recover"), "{text}");
+
+    overview.rejections.insert(3, "so has this one".into());
+    let text = Problems::of(&overview).text();
+    assert!(text.contains("so has this one") && !text.contains("recover"), "{text}");
+    assert!(text.ends_with("start or reconnect node 4 and node 5\n"), "{text}");
 }

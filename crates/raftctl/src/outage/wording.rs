@@ -17,6 +17,9 @@ impl Display for Outage {
                 format!("node {id} has not joined a cluster yet; list a member in --endpoints, and check `member list`")
             }
             Self::NoMajority(attendance) => no_majority(attendance),
+            Self::Rejecting { member, error } => {
+                format!("{member} runs, but cannot be asked: {error}; correct that, and read the log of that node")
+            }
             Self::LostData(attendance) => lost_data(attendance),
             Self::NoElection(attendance) => no_election(attendance),
             Self::CutOff { id, role, leader, .. } if matches!(role.as_str(), "removed" | "displaced") => {

@@ -22,6 +22,7 @@ pub(crate) struct NodeSample {
     /// Whether the store has refused a write for its quota and has no more room since, or an operator has raised an alarm.
     pub(crate) is_store_full: bool,
     pub(crate) is_contested: bool,
+    pub(crate) has_caught_up: bool,
     pub(crate) keys: usize,
     pub(crate) quota_bytes: Option<u64>,
     pub(crate) memory: NodeMemory,
@@ -57,6 +58,7 @@ impl NodeSample {
                 is_disk_full: replica.is_disk_full(),
                 is_store_full: store.is_full() || !store.roster().alarms.is_empty(),
                 is_contested: replica.is_contested(),
+                has_caught_up: service.has_caught_up(),
                 keys: store.key_count(),
                 quota_bytes: store.quota_bytes(),
                 memory,

@@ -1,4 +1,4 @@
-//! Whether clients should use this node.
+//! Whether clients should use this node. `/readyz`, `/health`, `raftctl health` and `raftctl top` all report these checks.
 
 use std::fmt::Display;
 use std::time::Duration;
@@ -57,7 +57,7 @@ pub(super) fn checks(node: Result<&NodeSample, &Missing>) -> Vec<Check> {
             check("recovered", recovered(node)),
             check("member", member(node).map(|reason| Effect::NoState.because(reason))),
             check("leader", node.status.leader.is_none().then(|| Effect::NoConsensus.because("no leader is known"))),
-            check("caught_up", caught_up(node).map(|reason| Effect::NoConsensus.because(reason))),
+            check("caught_up", caught_up(node)),
             check("disk", disk(node)),
             check("commits", commits(node).map(|reason| Effect::NoConsensus.because(reason))),
         ],
@@ -82,8 +82,8 @@ pub(super) fn first_failure(node: Result<&NodeSample, &Missing>) -> Option<Strin
 }
 
 fn recovered(NodeSample { status, metrics, .. }: &NodeSample) -> Option<Failure> {
-    if metrics.trouble == Some(Trouble::DiskOutdated) {
-        Some(Effect::NoConsensus.because(Trouble::DiskOutdated))
+    if let Some(trouble @ (Trouble::DiskOutdated | Trouble::Forked | Trouble::ClusterCopied)) = metrics.trouble {
+        Some(Effect::NoConsensus.because(trouble))
     } else if status.is_quarantined {
         Some(Effect::Corrupt.because("the state diverged from the majority and is quarantined"))
     } else if status.is_restoring {
@@ -105,7 +105,14 @@ fn member(NodeSample { status, is_contested, .. }: &NodeSample) -> Option<&'stat
     }
 }
 
-fn caught_up(NodeSample { metrics, .. }: &NodeSample) -> Option<String> {
+fn caught_up(node: &NodeSample) -> Option<Failure> {
+    if !node.has_caught_up {
+        return Some(Effect::NoState.because("the node has not caught up with a leader since its start"));
+    }
+    lag(node).map(|reason| Effect::NoConsensus.because(reason))
+}
+
+fn lag(NodeSample { metrics, .. }: &NodeSample) -> Option<String> {
     if metrics.lag_entries > MAX_LAG_ENTRIES {
         Some(format!("{} committed entries are not applied yet", metrics.lag_entries))
     } else if let Some(trouble @ (Trouble::NotApplying(_) | Trouble::BehindLeader(_))) = metrics.trouble {
@@ -145,7 +152,7 @@ mod tests {
         let service = ClientService::new(ServiceLimits::default());
         let node = Node::start_with_service(NodeConfig::alone(folder.path()), KvMachine::new(), service).unwrap();
         node.handle().wait_for_leader().await.unwrap();
-        let healthy = NodeSample::take(&node.handle()).await.unwrap();
+        let healthy = NodeSample { has_caught_up: true, ..NodeSample::take(&node.handle()).await.unwrap() };
         node.shutdown().await.unwrap();
         let failed = |fault: fn(&mut NodeSample)| {
             let mut sample = healthy.clone();
@@ -156,6 +163,8 @@ mod tests {
         assert_eq!(failed(|node| node.metrics.lag_entries = MAX_LAG_ENTRIES), "");
         assert_eq!(failed(|node| node.metrics.lag_entries = MAX_LAG_ENTRIES + 1), "caught_up: NoConsensus");
         assert_eq!(failed(|node| node.metrics.has_applied_current_term = false), "caught_up: NoConsensus");
+        assert_eq!(failed(|node| node.has_caught_up = false), "caught_up: NoState");
+        assert_eq!(failed(|node| node.metrics.trouble = Some(Trouble::Forked)), "recovered: NoConsensus");
         assert_eq!(failed(|node| node.status.is_quarantined = true), "recovered: Corrupt");
         assert_eq!(failed(|node| node.status.is_restoring = true), "recovered: NoState");
         assert_eq!(failed(|node| node.status.floor = Some(Default::default())), "recovered: NoConsensus");

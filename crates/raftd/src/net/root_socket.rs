@@ -1,7 +1,8 @@
 //! The socket in the data directory whose clients are `root`, for when the password is lost. A user who can open it can
 //! read the data anyway.
 //!
-//! It exists only once users are enabled: scripts that copy a data directory may expect nothing but files in it.
+//! It exists only with users: scripts that copy a data directory may expect nothing but files in it. A node that restarts
+//! without a leader cannot apply its log, so it goes by its settings and by what the log holds.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -53,7 +54,7 @@ impl RootSocket {
         let listener = match &self.listener {
             Some(listener) => listener,
             None => {
-                while node.with_service(|_, replica| replica.machine().store().is_auth_enabled()).await != Some(true) {
+                while node.with_service(|service, replica| service.expects_users(replica)).await != Some(true) {
                     tokio::time::sleep(INTERVAL).await;
                 }
                 self.listener.insert(UnixListener::from_std(raft_net::listen_privately(&self.path)?)?)

@@ -49,6 +49,25 @@ async fn a_user_reads_its_own_account_and_no_other() {
 }
 
 #[tokio::test]
+async fn the_cluster_is_described_only_to_users_and_maintained_only_by_root() {
+    let cluster = secured(1);
+    let anonymous = connect(&cluster.address(1)).await;
+    let forged = connect(&cluster.address(1)).await.with_metadata("token", "forged").unwrap();
+    let (alice, root) = (log_in(&cluster, "alice").await, log_in(&cluster, "root").await);
+
+    for method in [Method::Status, Method::MemberList, Method::Alarm, Method::Defragment] {
+        assert_eq!(failure(&anonymous, method, &Empty {}).await, Some(Code::InvalidArgument), "{method:?}");
+        assert_eq!(failure(&forged, method, &Empty {}).await, Some(Code::Unauthenticated), "{method:?}");
+        assert_eq!(failure(&root, method, &Empty {}).await, None, "{method:?}");
+    }
+
+    let clear_none = AlarmRequest { action: alarm_action::DEACTIVATE };
+    assert_eq!(failure(&alice, Method::Defragment, &Empty {}).await, DENIED);
+    assert_eq!(failure(&alice, Method::Alarm, &clear_none).await, DENIED);
+    assert_eq!(failure(&root, Method::Alarm, &clear_none).await, None);
+}
+
+#[tokio::test]
 async fn a_user_sees_leases_while_it_may_read_all_their_keys() {
     let cluster = secured(1);
     let alice = log_in(&cluster, "alice").await;

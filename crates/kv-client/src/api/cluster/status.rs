@@ -87,6 +87,8 @@ pub struct Overview {
     pub conditions: BTreeMap<u64, NodeCondition>,
     /// The endpoints of other clusters, by cluster ID. A client talks only to the cluster that has responded first.
     pub foreign_endpoints: BTreeMap<String, Vec<String>>,
+    /// The errors of the members that run, but to which this client cannot connect.
+    pub rejections: BTreeMap<u64, String>,
 }
 
 /// What one node contributes to the diagnosis of an outage. For `raftctl`; not covered by the compatibility promise.
@@ -100,8 +102,12 @@ pub struct NodeCondition {
     pub is_full: bool,
     /// Why it cannot serve its clients.
     pub trouble: Option<String>,
+    /// Why it is not ready.
+    pub not_ready: Option<String>,
     /// Its wait for a leader.
     pub leaderless: Option<Box<Leaderless>>,
+    /// The folders in its data directory that hold what it has given up.
+    pub folders_set_aside: Vec<String>,
 }
 
 /// # Status
@@ -146,7 +152,14 @@ impl Client {
     #[doc(hidden)]
     pub async fn overview(&self) -> Result<Overview, Error> {
         let mut found = self.survey().await?;
+
+        let unanswered = members(&found).into_iter().filter(|(id, _)| !found.contains_key(id));
+        let rejection =
+            |(id, address): (u64, Option<String>)| Some((id, self.shared.state.cluster().rejection_at(&address?)?));
+        let rejections = unanswered.filter_map(rejection).collect();
+
         Ok(Overview {
+            rejections,
             level: feature_level(&found),
             memory: found.iter().filter_map(|(id, view)| Some((*id, *view.memory.as_deref()?))).collect(),
             statistics: found.iter_mut().filter_map(|(id, view)| Some((*id, *view.statistics.take()?))).collect(),
@@ -156,6 +169,27 @@ impl Client {
             foreign_endpoints: self.shared.state.cluster().foreign_endpoints(),
             cluster: summary(found),
         })
+    }
+
+    /// Why no endpoint is ready; `None` as soon as one is. For `raftctl`.
+    #[doc(hidden)]
+    pub async fn why_not_ready(&self) -> Option<String> {
+        let mut requests = JoinSet::new();
+        for address in self.shared.state.config.endpoints.clone() {
+            let client = self.clone();
+            requests.spawn(async move {
+                let (_, details) = client.request_with_details(&address, RequestBody::NodeStatus, NODE_LIMIT).await?;
+                not_ready(&details.unwrap_or_default())
+                    .map_or(Ok(()), |why| Err(format!("{address} is not ready: {why}")))
+            });
+        }
+
+        let mut reasons = Vec::new();
+        while let Some(response) = requests.join_next().await {
+            reasons.push(response.map_err(|panic| panic.to_string()).flatten().err()?);
+        }
+        reasons.sort();
+        Some(reasons.join("; "))
     }
 
     /// The status with the addresses at which this client can ask each node. Through a forwarded port or the root socket, these
@@ -409,6 +443,8 @@ pub(super) struct NodeView {
 impl NodeView {
     fn new(address: String, status: NodeStatus, details: Details, endpoints: &[String]) -> Self {
         let condition = NodeCondition {
+            not_ready: not_ready(&details),
+            folders_set_aside: details.own_data.map(|data| data.folders_set_aside).unwrap_or_default(),
             is_endpoint: endpoints.contains(&address),
             is_full: details.notes.as_ref().is_some_and(|notes| notes.is_full),
             learners: details.notes.map(|notes| notes.learners),
@@ -420,6 +456,14 @@ impl NodeView {
         let peers = members.into_iter().map(|member| (member.id, member.peers)).collect();
         Self { address, status, peers, feature_level, statistics, memory, redis, replication, condition }
     }
+}
+
+/// The verdict of the node's `/readyz`. One without that, or without a first sample for it, still knows its trouble.
+fn not_ready(details: &Details) -> Option<String> {
+    let verdict = details.statistics.as_ref().and_then(|statistics| statistics.not_ready.clone());
+    let is_catching_up = details.own_data.as_ref().is_some_and(|data| data.later_entries.is_some());
+
+    details.trouble.clone().or(verdict).or(is_catching_up.then(|| "the node has not caught up yet".to_owned()))
 }
 
 /// The responses to a round of requests.

@@ -94,6 +94,7 @@ impl Figures {
             replication: BTreeMap::new(),
             conditions: BTreeMap::new(),
             foreign_endpoints: BTreeMap::new(),
+            rejections: BTreeMap::new(),
         });
         self.outage = Some(reason);
     }

@@ -44,6 +44,7 @@ fn survey_at(seconds: u64, change: impl Fn(&mut NodeStatistics)) -> Overview {
         replication: [].into(),
         conditions: [].into(),
         foreign_endpoints: [].into(),
+        rejections: [].into(),
     }
 }
 
