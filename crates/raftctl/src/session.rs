@@ -90,8 +90,8 @@ impl Session {
         let own_data = self.client.node_details().await?.own_data?;
         let later_entries = own_data.later_entries.filter(|entries| *entries > 0)?;
         Some(format!(
-            "this node has not caught up since its start, so this lacks the last {later_entries} entries of its log; start the \
-             other nodes, or if they are gone for good, `raftd recover` gets those entries"
+            "this node has not caught up since its start, so this lacks the last {later_entries} entries of its log; `status` \
+             says what it waits for, and `raftd recover` gets those entries from its data directory"
         ))
     }
 

@@ -102,6 +102,7 @@ const COMMANDS: &str = r#"
     raftd archive prune --archive a --key-file archive.key --keep 7d --dry-run
     raftd archive --cloud-credentials --help > /dev/null
     shaped raftctl health
+    shaped raftctl health --without 1
     raftctl no-such-command
     raftctl --no-such-flag
     raftctl --version > /dev/null

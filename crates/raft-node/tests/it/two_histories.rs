@@ -44,6 +44,11 @@ fn kill(cluster: &mut Cluster, id: NodeId) {
     cluster.crash_keeping(id, |versions| versions);
 }
 
+/// Whether server `id` votes with the disk that it has now, according to server `at`.
+fn has_its_seat(cluster: &Cluster, at: NodeId, id: NodeId) -> bool {
+    cluster.is_voter_at(at, id) && cluster.configuration(at).has(id, cluster.disk_id(id))
+}
+
 fn commands(disk: MemDisk) -> Vec<Entry> {
     let stretches = raft_storage::survey(disk).unwrap().stretches;
     let entries = stretches.into_iter().flat_map(|stretch| stretch.entries);
@@ -199,7 +204,7 @@ fn an_outdated_disk_waits_for_a_leader_with_a_majority() {
     start(&mut cluster, other);
     assert!(cluster.run_until(|cluster| !cluster.is_running(outdated)));
     cluster.start(outdated);
-    assert!(cluster.run_until(|cluster| cluster.is_voter_at(other, outdated)));
+    assert!(cluster.run_until(|cluster| has_its_seat(cluster, other, outdated)));
     assert_eq!(cluster.server(outdated).disk.take_folders_set_aside().len(), 1);
 }
 
@@ -218,7 +223,23 @@ fn a_new_disk_that_nobody_can_dial_gets_no_seat() {
     assert!(cluster.configuration(leader).has(id, member));
 
     cluster.moved.clear();
-    assert!(cluster.run_until(|cluster| cluster.is_voter_at(leader, id)));
+    assert!(cluster.run_until(|cluster| has_its_seat(cluster, leader, id)));
+}
+
+#[test]
+fn a_new_disk_with_an_outdated_list_gets_the_address_of_the_member() {
+    let mut cluster = Cluster::formed(3, 1);
+    let (leader, [id, _]) = (cluster.leader(), followers(&cluster));
+
+    cluster.crash(id);
+    cluster.wipe(id);
+    let in_list = |other| if other == id { "former:1".to_owned() } else { address_of(other) };
+    cluster.server(id).listed = cluster.ids().into_iter().map(|other| (other, in_list(other))).collect();
+    cluster.start(id);
+    pass(&mut cluster, 15);
+
+    assert!(has_its_seat(&cluster, leader, id), "{}", cluster.logged(id));
+    assert_eq!(cluster.configuration(leader).member(id).unwrap().address, address_of(id));
 }
 
 /// Its list gives every member a second address, at which the same process answers.
@@ -236,5 +257,6 @@ fn a_member_that_moves_first_is_no_copy() {
 
         let leaders = BTreeSet::from_iter(cluster.ids().into_iter().map(|id| cluster.replica(id).leader()));
         assert!(leaders.len() == 1 && !leaders.contains(&None), "{}", cluster.logged(n(3)));
+        assert_eq!(cluster.replica(n(3)).trouble(), None);
     }
 }

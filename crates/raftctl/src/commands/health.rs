@@ -76,10 +76,13 @@ fn objection_to_stopping(stopped: u64, overview: &Overview) -> Result<Option<Str
         Some(learners) => learners.contains(&id),
         None => status_of(id).is_some_and(|status| status.role == "learner"),
     };
-    let voters = Vec::from_iter(members.into_iter().filter(|id| !is_learner(*id)));
+    let voters = Vec::from_iter(members.iter().copied().filter(|id| !is_learner(*id)));
     let others = Vec::from_iter(voters.iter().filter(|id| **id != stopped));
 
     let majority = voters.len() / 2 + 1;
+    if others.len() < majority && members.len() > voters.len() {
+        return Ok(Some(format!("a majority needs node {stopped} until a learner has become a voter; see `status`")));
+    }
     if others.len() < majority {
         let why = format!(
             "a majority of {} voters needs node {stopped}, so expect an outage, or add a voter first",

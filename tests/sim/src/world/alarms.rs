@@ -74,11 +74,11 @@ impl World {
         if frame.kind != FrameKind::Response || self.node(node).is_stray {
             return;
         }
-        let Answered { response, waited, timeout } = match self.checkers.answers.answered(node, now, connection, frame)
-        {
-            Ok(answered) => answered,
-            Err(what) => return self.require_property(answers::PROPERTY, Err(what)),
-        };
+        let Answered { response, waited, timeout, is_retry } =
+            match self.checkers.answers.answered(node, now, connection, frame) {
+                Ok(answered) => answered,
+                Err(what) => return self.require_property(answers::PROPERTY, Err(what)),
+            };
 
         let kind = match &response.body {
             Err(error) => error.kind,
@@ -92,6 +92,7 @@ impl World {
         };
 
         let (own, later) = Circumstance::of_failed_write(waited, timeout);
+        let own = own.or(is_retry.then_some(Circumstance::Retry));
         if let Some(guard) = guard {
             self.judge_guard_with(node, guard, &format_args!("{kind:?} after {waited:?} of {timeout:?}"), own);
         }

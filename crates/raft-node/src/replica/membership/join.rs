@@ -272,16 +272,16 @@ impl Membership {
             ));
         }
 
-        match self.answers(shared, id, &member) {
-            Some(true) => {}
-            Some(false) => {
+        let member = match self.locate(shared, id, &member) {
+            Location::At(address) => Member { address, ..member },
+            Location::Nowhere => {
                 return Some(format!("this disk does not answer at the address that it names, {}", member.address));
             }
-            None => {
+            Location::Unknown => {
                 self.applicants.insert(id, member);
                 return None;
             }
-        }
+        };
 
         let refused = self.change(shared, vec![MemberChange::Replace { id, member }]).err();
         if let Some(ChangeRefusal::UnderWay { .. }) = refused {
@@ -290,17 +290,37 @@ impl Membership {
         refused.map(|refusal| refusal.to_string())
     }
 
-    /// Whether a new disk answers where it would be dialled; `None` while that is being asked. A clone that was emptied names the
-    /// address of its original, which may only be restarting.
-    fn answers(&mut self, shared: &Shared, id: NodeId, new: &Member) -> Option<bool> {
+    /// Finds the address that a new disk gets. A clone that was emptied names that of its original, which may only be restarting.
+    fn locate(&mut self, shared: &Shared, id: NodeId, new: &Member) -> Location {
         if self.inquiries.are_skipped {
-            return Some(true);
+            return Location::At(new.address.clone());
         }
 
-        let addresses = std::iter::once(&new.address).chain(shared.config.listed.get(&id));
-        let found = Vec::from_iter(addresses.map(|address| self.inquiries.server_at(shared.now, id, address)));
+        let mut ask = |address: &String| self.inquiries.server_at(shared.now, id, address);
+        let itself = Some(Found::Disk(new.disk));
 
-        let answers = found.contains(&Some(Found::Disk(new.disk)));
-        (answers || !found.contains(&None)).then_some(answers)
+        let found = Vec::from_iter(std::iter::once(&new.address).chain(shared.config.listed.get(&id)).map(&mut ask));
+        if found.contains(&itself) {
+            return Location::At(new.address.clone());
+        }
+        if found.contains(&None) {
+            return Location::Unknown;
+        }
+
+        // Its list may be older than a move of the member.
+        let member = shared.configuration().and_then(|configuration| configuration.member(id));
+        match member.map(|member| (ask(&member.address), member)) {
+            Some((found, member)) if found == itself => Location::At(member.address.clone()),
+            Some((None, _)) => Location::Unknown,
+            Some((Some(_), _)) | None => Location::Nowhere,
+        }
     }
+}
+
+/// Where a new disk answers.
+enum Location {
+    At(String),
+    Nowhere,
+    /// The leader is still asking.
+    Unknown,
 }

@@ -61,6 +61,8 @@ pub enum Circumstance {
     Restart,
     /// No fault: another write has failed after it had waited for a second.
     ExpiredWrite,
+    /// No fault: the client has sent this write before.
+    Retry,
 }
 
 /// An innocent circumstance in which a guard fires all the same.
@@ -73,7 +75,7 @@ pub struct KnownAlarm {
 }
 
 macro_rules! guards {
-    ($($(#[$doc:meta])+ $guard:ident: $($fault:ident)|+ $(, known at $innocent:ident: $cause:literal)?;)+) => {
+    ($($(#[$doc:meta])+ $guard:ident: $($fault:ident)|+ $(, known at $innocent:ident: $cause:literal)*;)+) => {
         /// A kind of guard.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub enum Guard { $($(#[$doc])+ $guard,)+ }
@@ -90,7 +92,7 @@ macro_rules! guards {
 
             const fn known_alarms(self) -> &'static [KnownAlarm] {
                 match self {
-                    $(Self::$guard => &[$(KnownAlarm { circumstance: Circumstance::$innocent, cause: $cause })?],)+
+                    $(Self::$guard => &[$(KnownAlarm { circumstance: Circumstance::$innocent, cause: $cause },)*],)+
                 }
             }
         }
@@ -100,7 +102,8 @@ macro_rules! guards {
 guards! {
     /// A request is refused as `Overloaded`.
     Shedding: Overload | Delay,
-        known at ExpiredWrite: "after one refusal, `Shedding` lets every write wait for only a part of its timeout";
+        known at ExpiredWrite: "after one refusal, `Shedding` lets every write wait for only a part of its timeout",
+        known at Retry: "`Retries` gives a copy the refusal of its original, which may have had a shorter timeout";
     /// Writes are refused for a lack of space.
     SpaceRefusal: FullDisk;
 
