@@ -65,17 +65,17 @@ pub enum Circumstance {
     Retry,
 }
 
-/// An innocent circumstance in which a guard fires all the same.
+/// Innocent circumstances in which a guard fires all the same.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct KnownAlarm {
     /// When it fires.
-    pub circumstance: Circumstance,
+    pub circumstances: &'static [Circumstance],
     /// Why.
     pub cause: &'static str,
 }
 
 macro_rules! guards {
-    ($($(#[$doc:meta])+ $guard:ident: $($fault:ident)|+ $(, known at $innocent:ident: $cause:literal)*;)+) => {
+    ($($(#[$doc:meta])+ $guard:ident: $($fault:ident)|+ $(, known at $($innocent:ident)|+: $cause:literal)?;)+) => {
         /// A kind of guard.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub enum Guard { $($(#[$doc])+ $guard,)+ }
@@ -92,7 +92,7 @@ macro_rules! guards {
 
             const fn known_alarms(self) -> &'static [KnownAlarm] {
                 match self {
-                    $(Self::$guard => &[$(KnownAlarm { circumstance: Circumstance::$innocent, cause: $cause },)*],)+
+                    $(Self::$guard => &[$(KnownAlarm { circumstances: &[$(Circumstance::$innocent,)+], cause: $cause })?],)+
                 }
             }
         }
@@ -102,8 +102,8 @@ macro_rules! guards {
 guards! {
     /// A request is refused as `Overloaded`.
     Shedding: Overload | Delay,
-        known at ExpiredWrite: "after one refusal, `Shedding` lets every write wait for only a part of its timeout",
-        known at Retry: "`Retries` gives a copy the refusal of its original, which may have had a shorter timeout";
+        known at ExpiredWrite | Retry:
+            "after one refusal, `Shedding` lets every write wait for only a part of its timeout; a retry shares its original's";
     /// Writes are refused for a lack of space.
     SpaceRefusal: FullDisk;
 
@@ -177,7 +177,7 @@ impl Guard {
             return Ok(Excuse::Fault);
         }
 
-        let known = self.known_alarm().filter(|known| contains(known.circumstance));
+        let known = self.known_alarm().filter(|known| known.circumstances.iter().copied().any(&contains));
         known.map(Excuse::Known).ok_or(FalseAlarm(self))
     }
 }
@@ -213,5 +213,12 @@ mod tests {
         assert_eq!(judge(Circumstance::Clone), Ok(Excuse::Fault));
         assert!(matches!(judge(Circumstance::Restart), Ok(Excuse::Known(_))));
         assert_eq!(judge(Circumstance::CorruptDisk), Err(FalseAlarm(Guard::CloneRejection)));
+    }
+
+    #[test]
+    fn each_circumstance_of_a_known_alarm_counts() {
+        for present in [Circumstance::ExpiredWrite, Circumstance::Retry] {
+            assert!(matches!(Guard::Shedding.judge(|circumstance| circumstance == present), Ok(Excuse::Known(_))));
+        }
     }
 }
