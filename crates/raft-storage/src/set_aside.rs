@@ -7,7 +7,7 @@ use std::io;
 use raft_core::LogPosition;
 
 use crate::disk::Disk;
-use crate::error::{OpenError, cannot_use};
+use crate::error::{OpenError, cannot_use, cannot_write};
 use crate::log::fragment::Fragment;
 use crate::log::salvage::SalvagedLog;
 use crate::log::segment;
@@ -35,14 +35,15 @@ pub(crate) fn keep<D: Disk>(disk: &mut D, names: &[String], log: &SalvagedLog) -
         return Ok(());
     }
 
-    let failed = cannot_use("set the former files aside in", disk.describe(&folder));
+    let (action, path) = ("set the former files aside in", disk.describe(&folder));
     if earlier.len() >= MAX_FOLDERS {
         let cure = format!("the directory has {MAX_FOLDERS} such folders already; move one away, or delete it");
-        return Err(failed(io::Error::other(cure)));
+        return Err(cannot_use(action, path)(io::Error::other(cure)));
     }
 
     let files = Vec::from_iter(names.iter().filter_map(|name| Some((name.as_str(), name_in_folder(name, names)?))));
-    disk.set_aside(&folder, &files).map_err(failed)
+    disk.set_aside(&folder, &files).map_err(cannot_write(action, path))?;
+    Ok(())
 }
 
 /// `None` for a file that no tool reads.
