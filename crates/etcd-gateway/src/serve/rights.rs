@@ -1,7 +1,7 @@
 //! Where etcd's rights differ from those of the native API.
 //!
 //! etcd allows every user to read the own account, and leases with readable keys. The gateway reads these as the node, and checks
-//! here what the caller may see of them. And etcd wants a user for what the native status tells anybody.
+//! here what the caller may see of them. etcd also requires a login for what the native status shows to all.
 
 use bytes::Bytes;
 use etcd_api::Status;

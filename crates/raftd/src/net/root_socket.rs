@@ -2,7 +2,7 @@
 //! read the data anyway.
 //!
 //! It exists only with users: scripts that copy a data directory may expect nothing but files in it. A node that restarts
-//! without a leader cannot apply its log, so it goes by its settings and by what the log holds.
+//! without a leader cannot apply its log, so the decision is based on its settings and its unapplied entries.
 
 use std::io;
 use std::path::{Path, PathBuf};

@@ -30,7 +30,7 @@ pub(super) struct Copies(BTreeMap<LogPosition, Kept>);
 #[derive(Clone, Copy, Debug)]
 struct Kept {
     until: Instant,
-    /// How many copies have begun and not ended. Without any, it stays in case a last piece is lost, but gives way to others.
+    /// How many copies are in progress. With none, it is kept in case a last piece is lost, but may be replaced.
     readers: usize,
 }
 
