@@ -289,7 +289,8 @@ impl<M: StateMachine, W> Access<'_, M, W> {
         self.replica.trouble()
     }
 
-    /// The folders in its data directory that hold what it has given up.
+    /// The folders that hold what it has given up. For `kv-service`; not covered by the compatibility promise.
+    #[doc(hidden)]
     pub fn folders_set_aside(&self) -> Vec<String> {
         self.replica.folders_set_aside()
     }
