@@ -173,8 +173,8 @@ pub enum HandshakeRefusal {
     /// The dialer has not proven that it is a server.
     #[error("peers must connect with TLS and a peer certificate")]
     PeerCertificateRequired,
-    /// The server has not recovered its state yet.
-    #[error("it is starting; retry, or use another node")]
+    /// The server has not recovered its state yet, or its link to the dialer's former process has not ended yet.
+    #[error("it is starting, or not ready for this connection yet; retry, or use another node")]
     Starting,
     /// Another process with the dialer's disk is connected.
     #[error(

@@ -41,6 +41,8 @@ pub enum PeerEvent {
 
     /// A handshake has shown that a cluster to which this server does not belong takes it for a member.
     Claimed(Claim),
+    /// This process has dialled while the control link reaches another one of its disk. It has restarted, or is a clone.
+    Rival { from: PeerIdentity, process: u64 },
     /// An inquiry has ended. There is no answer unless a server has responded that accepts peers.
     Inquired { inquiry: Inquiry, answer: Option<Welcome>, announced: Option<Announcement> },
     /// The search for members has found a server, which has a `cluster` if it has formed or joined one.

@@ -60,9 +60,15 @@ impl<M: StateMachine, W> Replica<M, W> {
                 Some(forming) => forming.handle_claim(&mut self.shared, claim),
                 None => self.contest.handle_claim(&mut self.shared, claim),
             },
-            PeerEvent::Inquired { inquiry, answer, announced } => {
-                self.membership.handle_inquired(&mut self.shared, inquiry, answer.as_ref(), announced);
+            PeerEvent::Rival { from, process } => {
+                if self.witness.may_look_for_original(self.shared.now, from) {
+                    self.membership.look_for_original(&self.shared, from.id, process);
+                }
             }
+            PeerEvent::Inquired { inquiry, answer, announced } => match inquiry.rival {
+                Some(rival) => self.witness.handle_original(inquiry.id, announced, rival),
+                None => self.membership.handle_inquired(&mut self.shared, inquiry, answer.as_ref(), announced),
+            },
             PeerEvent::Found { id, address, cluster } => self.handle_found(id, address, cluster),
         }
 

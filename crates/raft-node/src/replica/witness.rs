@@ -9,7 +9,7 @@
 //! sets its files aside, and rejoins as a learner (rule 2). A server whose `history` contradicts the leader's never does that.
 //!
 //! A copy that runs beside its original may have forgotten nothing yet. The member is the process that this server's own
-//! link reaches, and the handshake rejects the other.
+//! link reaches, and another one waits until that link ends. It is a clone only if the first process still answers afterwards.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -44,7 +44,11 @@ pub(crate) struct Witnessed {
     pub(crate) promises: Promises,
     /// The process that the control link reaches, while it is up.
     pub(crate) linked: Option<u64>,
-    /// The process that it has reached last.
+    /// A process that is proven to run beside that one.
+    pub(crate) clone: Option<u64>,
+    /// When that proof may be sought again.
+    look_at: Instant,
+    /// The process that the link has reached last.
     pub(crate) reached: Option<PeerIdentity>,
     /// The process of the latest handshake. Earlier releases name none.
     announced: Option<u64>,
@@ -168,6 +172,28 @@ impl Witness {
     pub(super) fn handle_link_down(&mut self, peer: NodeId) {
         for (_, witnessed) in self.disks.iter_mut().filter(|((id, _), _)| *id == peer) {
             witnessed.linked = None;
+        }
+    }
+
+    /// A process that has to wait dials many times per second.
+    pub(super) fn may_look_for_original(&mut self, now: Instant, of: PeerIdentity) -> bool {
+        let Some(witnessed) = self.disks.get_mut(&(of.id, of.disk)) else { return false };
+
+        let is_due = now >= witnessed.look_at;
+        if is_due {
+            witnessed.look_at = now.after(TESTIFY_INTERVAL);
+        }
+        is_due
+    }
+
+    /// Handles the answer of server `peer` to a question that was asked after `rival` had dialled.
+    pub(super) fn handle_original(&mut self, peer: NodeId, answer: Option<Announcement>, rival: u64) {
+        let Some(process) = answer.and_then(|announced| announced.process) else { return };
+
+        for ((id, _), witnessed) in &mut self.disks {
+            if *id == peer && witnessed.linked == Some(process) && process != rival {
+                witnessed.clone = Some(rival);
+            }
         }
     }
 

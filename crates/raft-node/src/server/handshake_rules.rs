@@ -174,7 +174,7 @@ impl HandshakeView {
         if let Role::Peer(peer) = &hello.role
             && let Some(from) = identity_of_dialer(peer)
         {
-            self.check_process(from, announced)?;
+            self.check_process(from, announced, events)?;
             events.push(PeerEvent::Announced { from, announced: *announced });
             self.check_announcement(peer.id, announced)?;
             self.check_disk(peer.id, from.disk, is_connected)?;
@@ -270,12 +270,24 @@ impl HandshakeView {
         (is_other_disk && self.cluster != Some(cluster)).then_some(Claim { cluster, id })
     }
 
-    /// While a link reaches one process of a disk, another one runs on a copy (rule 18). After a restart, the link breaks
-    /// with its next message.
-    fn check_process(&self, from: PeerIdentity, announced: &Announcement) -> Result<(), HandshakeRefusal> {
-        match self.witnessed(from.id, from.disk).linked.zip(announced.process) {
-            Some((linked, process)) if linked != process => Err(HandshakeRefusal::RunsTwice { id: from.id.as_u64() }),
-            Some(_) | None => Ok(()),
+    /// While a link reaches one process of a disk, another one must not replace it (rule 18). After a restart, the link
+    /// breaks with its next message. So without proof of a clone, the dialler is only asked to try again.
+    fn check_process(
+        &self,
+        from: PeerIdentity,
+        announced: &Announcement,
+        events: &mut Vec<PeerEvent>,
+    ) -> Result<(), HandshakeRefusal> {
+        let witnessed = self.witnessed(from.id, from.disk);
+        let Some((linked, process)) = witnessed.linked.zip(announced.process) else { return Ok(()) };
+
+        if linked == process {
+            Ok(())
+        } else if witnessed.clone == Some(process) {
+            Err(HandshakeRefusal::RunsTwice { id: from.id.as_u64() })
+        } else {
+            events.push(PeerEvent::Rival { from, process });
+            Err(HandshakeRefusal::Starting)
         }
     }
 

@@ -23,7 +23,7 @@ fn pass(cluster: &mut Cluster, seconds: u32) {
     }
 }
 
-/// Starts a server, and delivers the testimony in its handshakes. A peer that still trusts its old link rejects the first one.
+/// Starts a server, and delivers the testimony in its handshakes. A peer that still trusts its old link defers the first one.
 fn start(cluster: &mut Cluster, id: NodeId) {
     cluster.start(id);
 

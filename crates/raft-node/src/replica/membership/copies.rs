@@ -16,7 +16,8 @@ use super::inquiry::{Found, Inquiry};
 use crate::observe::event::NodeEvent;
 use crate::replica::shared::Shared;
 
-/// How long the other servers of a copy may take to start. A member that has really moved waits as long for nothing.
+/// How long each answer may take, since the other servers of a copy may start later. A member that has really moved waits
+/// as long for nothing.
 const MAX_WAIT: Duration = Duration::from_secs(3);
 
 /// The number of a process. Releases up to 0.1.4 name none.
@@ -53,7 +54,7 @@ enum Awaited {
 impl Suspect {
     fn inquiry(&self, id: NodeId) -> Inquiry {
         let address = if let Awaited::Listed(_) = self.awaited { &self.listed } else { &self.configured };
-        Inquiry { id, address: address.clone() }
+        Inquiry { id, address: address.clone(), rival: None }
     }
 }
 
@@ -99,7 +100,7 @@ impl Membership {
     }
 
     pub(super) fn check_for_copy(&mut self, shared: &mut Shared, inquiry: &Inquiry, found: Found, process: Process) {
-        let CopyCheck::Running { suspects, .. } = &mut self.copy_check else { return };
+        let CopyCheck::Running { until, suspects } = &mut self.copy_check else { return };
         let id = inquiry.id;
         let Some(suspect) = suspects.get_mut(&id).filter(|suspect| suspect.inquiry(id) == *inquiry) else { return };
 
@@ -122,6 +123,8 @@ impl Membership {
                 return;
             }
         };
+
+        *until = shared.now.after(MAX_WAIT);
         self.inquiries.ask(suspect.inquiry(id));
     }
 

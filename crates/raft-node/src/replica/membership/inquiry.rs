@@ -28,6 +28,8 @@ pub struct Inquiry {
     pub id: NodeId,
     /// `HOST:PORT`.
     pub address: String,
+    /// A process of the same disk that had dialled this server before the question was asked.
+    pub(crate) rival: Option<u64>,
 }
 
 /// The server that responded at an address.
@@ -60,7 +62,7 @@ impl Inquiries {
     pub(super) fn server_at(&mut self, now: Instant, id: NodeId, address: &str) -> Option<Found> {
         self.expire(now);
 
-        let inquiry = Inquiry { id, address: address.to_owned() };
+        let inquiry = Inquiry { id, address: address.to_owned(), rival: None };
         if let Some((_, found)) = self.recent.get(&inquiry) {
             return *found;
         }
@@ -117,6 +119,17 @@ impl Membership {
         std::mem::take(&mut self.inquiries.pending)
     }
 
+    /// Asks which process of server `id` runs, now that `rival` has dialled.
+    pub(in crate::replica) fn look_for_original(&mut self, shared: &Shared, id: NodeId, rival: u64) {
+        if self.inquiries.are_skipped {
+            return;
+        }
+
+        for address in self.addresses_of(shared, id).split_terminator(',') {
+            self.inquiries.ask(Inquiry { id, address: address.to_owned(), rival: Some(rival) });
+        }
+    }
+
     pub(in crate::replica) fn handle_inquired(
         &mut self,
         shared: &mut Shared,
@@ -153,7 +166,7 @@ mod tests {
     fn results_about_one_server_expire_together() {
         let id = NodeId::new(1).unwrap();
         let after = |periods| Instant(0).after(VALID_FOR * periods);
-        let inquiry = |address: &str| Inquiry { id, address: address.to_owned() };
+        let inquiry = |address: &str| Inquiry { id, address: address.to_owned(), rival: None };
         let ask =
             |inquiries: &mut Inquiries, now| ["fast:1", "slow:1"].map(|address| inquiries.server_at(now, id, address));
 

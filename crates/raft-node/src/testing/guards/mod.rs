@@ -56,9 +56,9 @@ pub enum Circumstance {
     BadClient,
     /// The server that has executed a connection's requests is out of reach, or does so no more.
     Failover,
-
-    /// No fault: a node was started again.
+    /// A node was started again, and its peer has not noticed the end of their old link yet.
     Restart,
+
     /// No fault: another write has failed after it had waited for a second.
     ExpiredWrite,
     /// No fault: the client has sent this write before.
@@ -133,8 +133,9 @@ guards! {
     /// A peer is rejected or displaced for its disk ID.
     DiskRejection: ReplacedDisk;
     /// A peer is rejected as the copy of another process.
-    CloneRejection: Clone,
-        known at Restart: "`HandshakeView::check_process` trusts a link whose end it has not noticed yet";
+    CloneRejection: Clone;
+    /// A peer is asked to dial again, until it is known whether its former process has ended.
+    Deferral: Restart | Clone;
     /// A node takes no part, because it belongs to a copy of its cluster.
     CopyRejection: CopiedCluster;
     /// A node stops serving because it was removed from the cluster.
@@ -211,8 +212,7 @@ mod tests {
         let judge = |present| Guard::CloneRejection.judge(|circumstance| circumstance == present);
 
         assert_eq!(judge(Circumstance::Clone), Ok(Excuse::Fault));
-        assert!(matches!(judge(Circumstance::Restart), Ok(Excuse::Known(_))));
-        assert_eq!(judge(Circumstance::CorruptDisk), Err(FalseAlarm(Guard::CloneRejection)));
+        assert_eq!(judge(Circumstance::Restart), Err(FalseAlarm(Guard::CloneRejection)));
     }
 
     #[test]

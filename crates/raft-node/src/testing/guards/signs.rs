@@ -143,6 +143,7 @@ impl Guard {
             }
             HandshakeRefusal::ForeignDisk { .. } => Self::DiskRejection,
             HandshakeRefusal::RunsTwice { .. } => Self::CloneRejection,
+            HandshakeRefusal::Starting => Self::Deferral,
             HandshakeRefusal::TooManyConnections { .. } => Self::Shedding,
             HandshakeRefusal::WrongCluster { .. }
             | HandshakeRefusal::WrongNode { .. }
@@ -152,8 +153,7 @@ impl Guard {
             | HandshakeRefusal::NotOurProtocol
             | HandshakeRefusal::TlsRequired
             | HandshakeRefusal::CertificateRequired
-            | HandshakeRefusal::PeerCertificateRequired
-            | HandshakeRefusal::Starting => Self::StrangerRejection,
+            | HandshakeRefusal::PeerCertificateRequired => Self::StrangerRejection,
             _ => unreachable!("{refusal:?} has no guard"),
         }
     }
