@@ -91,6 +91,11 @@ counts! {
     FilesRewritten => "of those, the ones that were written again",
     MarkRead => "restarts on a disk that was marked as outdated",
     RolledBack => "disks that were rolled back, and gave up their IDs",
+    MajorityRolledBack => "majorities that were rolled back",
+    SecondHistory => "of those, the ones that acknowledged writes again",
+    Forked => "servers that stayed out, because the leader had another history",
+    ClusterCopied => "clusters that were copied",
+    CopyStayedOut => "servers of a copied cluster that noticed it",
     CloneRejected => "handshakes of a clone beside its original",
     CloneHeard => "handshakes of a clone whose original was out of reach",
     Twins => "servers that were replaced while they ran, and came back beside the other",
@@ -277,6 +282,10 @@ impl Coverage {
         if let Some(count) = self.counts.get_mut(what as usize) {
             *count += times;
         }
+    }
+
+    pub(crate) fn times(&self, what: Count) -> u64 {
+        self.counts.get(what as usize).copied().unwrap_or_default()
     }
 
     pub(crate) fn count_known_alarm(&mut self, guard: Guard) {

@@ -43,7 +43,8 @@ pub(crate) fn converge(world: &mut World) {
             return;
         }
         let checkers = &world.checkers;
-        let agreed = check_agreed(&world.nodes, &checkers.ledger, checkers.membership.last_committed());
+        let (originals, _copies) = world.nodes.split_at(world.scenario.machines());
+        let agreed = check_agreed(originals, &checkers.ledger, checkers.membership.last_committed());
         match agreed.and_then(|()| world.check_watched()) {
             Ok(()) => {
                 world.coverage.count(Count::Converged);

@@ -19,6 +19,7 @@
 //! | `healthy` | what must get done once all faults have ended |
 //! | `progress` | what must get done on a narrow, long or faulty path |
 //! | `claims` | what must become of a member that has lost its disk and lists only itself |
+//! | `images` | what must be kept when a majority returns to old images of its disks, or a second cluster starts from them |
 //! | `coverage` | what was exercised; without it a pass is UNKNOWN |
 //! | `run`, `shrink`, `runner`, `trace` | one run; a failing one made smaller; many; in words |
 //!
@@ -33,6 +34,7 @@ mod coverage;
 mod disk;
 mod envelope;
 mod healthy;
+mod images;
 mod load;
 mod network;
 mod node;

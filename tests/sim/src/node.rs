@@ -39,7 +39,7 @@ pub(crate) struct Node {
     pub(crate) peer_address: String,
     /// Where it has listened before.
     pub(crate) former_addresses: Vec<String>,
-    /// It is expected to form a cluster of its own. Clients and checkers, which know one cluster, leave it alone.
+    /// It may have a cluster or a history of its own. Clients and checkers, which know only one, leave it alone.
     pub(crate) is_stray: bool,
     /// The highest feature level of the program that starts next.
     pub(crate) supported_level: u32,
@@ -47,6 +47,8 @@ pub(crate) struct Node {
     /// How many keys it applies in one slice of a command, unless that is the default.
     pub(crate) slice_keys: Option<usize>,
     pub(crate) disk: MemDisk,
+    /// What its servers have set aside, and the operator has moved away.
+    pub(crate) set_aside: Vec<MemDisk>,
     pub(crate) process: Option<Box<Process>>,
     /// How often a process was started here.
     pub(crate) starts: u64,
@@ -168,6 +170,8 @@ pub(crate) struct Process {
     pub(crate) held_clock: Option<Instant>,
     /// It shuts down gracefully, and starts again after so long.
     pub(crate) restart_after: Option<Time>,
+    /// It exits in order to give up its disk ID.
+    pub(crate) is_outdated: bool,
 }
 
 impl Process {
@@ -236,6 +240,7 @@ impl Node {
             leader_priority: settings.leader_priorities.get(index).copied(),
             slice_keys: settings.slice_keys.get(index).copied().flatten(),
             disk: empty_disk(index),
+            set_aside: Vec::new(),
             process: None,
             starts: 0,
             clock_rate: settings.clock_rates.get(index).copied().unwrap_or(1_000_000),

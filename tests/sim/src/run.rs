@@ -11,7 +11,7 @@ use crate::scenario::{LATEST_LEVEL, Scenario};
 use crate::time::{MILLIS, SECONDS, Time};
 use crate::trace::Keep;
 use crate::world::World;
-use crate::{claims, load, progress};
+use crate::{claims, images, load, progress};
 
 /// How a run ended.
 #[derive(Debug)]
@@ -67,6 +67,15 @@ fn play_phases(world: &mut World) {
 
     if world.violation.is_none() {
         check_whole_run(world);
+    }
+
+    // Last, because the checkers know only one history.
+    if world.violation.is_none() && images::suits(&world.scenario) {
+        match world.scenario.seed % 8 {
+            0 | 2 => images::roll_back_majority(world),
+            5 => images::copy_cluster(world),
+            _ => {}
+        }
     }
 }
 

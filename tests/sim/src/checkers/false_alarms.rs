@@ -22,6 +22,11 @@ impl FalseAlarms {
         Self(vec![BTreeSet::new(); machines])
     }
 
+    /// Adds a machine that has the past of `node`.
+    pub(crate) fn add_copy_of(&mut self, node: usize) {
+        self.0.extend_from_within(node..=node);
+    }
+
     pub(crate) fn note(&mut self, node: usize, circumstance: Circumstance) {
         self.0.get_mut(node).expect("a machine of this run").insert(circumstance);
     }

@@ -23,6 +23,10 @@ impl Rejection<'_> {
         match (circumstance, refusal) {
             (Circumstance::Stranger, _) => cluster_of(from).is_none() || cluster_of(from) != cluster_of(to),
             (Circumstance::WrongAddress, _) => to.id != wanted,
+            (Circumstance::Clone, _) => {
+                let copies = nodes.iter().filter(|node| node.disk_id == from.disk_id && node.process.is_some());
+                copies.count() > 1
+            }
             (Circumstance::Restart, _) => is_linked_to_former_process(to, from),
             (Circumstance::OldProgram, &HandshakeRefusal::BelowFeatureLevel { supported, level, .. }) => {
                 supported < level && [from, to].into_iter().any(|node| supports(node) == Some(supported))

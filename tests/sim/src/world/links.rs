@@ -153,7 +153,8 @@ impl World {
             return Err(if self.scenario.settings.are_hosts_up { DialError::Refused } else { DialError::Silence });
         };
 
-        let to = self.machine_at(home);
+        let is_copy = home >= self.scenario.machines();
+        let to = if is_copy { home } else { self.machine_at(home) };
         if self.network.is_cut(from, to) || self.network.is_cut(to, from) {
             return Err(DialError::Silence);
         }
@@ -224,8 +225,10 @@ impl World {
 
     /// Whether the server with this ID and disk has a link to `node`.
     fn has_incoming_link(&self, node: usize, id: NodeId, disk: DiskId) -> bool {
-        let machine = self.nodes.iter().position(|machine| machine.id == id && machine.disk_id == Some(disk));
-        machine.is_some_and(|machine| self.network.has_link(machine, node))
+        let mut machines = self.nodes.iter().enumerate();
+        machines.any(|(index, machine)| {
+            machine.id == id && machine.disk_id == Some(disk) && self.network.has_link(index, node)
+        })
     }
 
     // --- the end of links ----------------------------------------------------------------------------------------

@@ -177,7 +177,8 @@ impl World {
             queue: VecDeque::new(),
             random: Random::new(scenario.seed, 2),
             nodes: (0..count).map(|index| Node::new(index, &scenario)).collect(),
-            network: Network::new(count),
+            // Each machine may get a copy.
+            network: Network::new(2 * count),
             clients: client::clients(&scenario),
             crowd: Crowd::default(),
             connections: BTreeMap::new(),

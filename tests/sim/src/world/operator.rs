@@ -202,6 +202,12 @@ impl World {
             // The mark is optional.
             let _ = process.storage.mark_idle();
         }
+        if process.is_outdated {
+            let machine = self.node_mut(node);
+            raft_storage::renounce_identity(&mut machine.disk).expect("the disk has no other fault");
+            machine.disk_state = DiskState::Rotten;
+        }
+
         let at = self.now + process.restart_after.unwrap_or(SECONDS);
         self.node_mut(node).process = Some(process);
         self.end_process(node);

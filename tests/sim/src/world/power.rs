@@ -35,6 +35,8 @@ impl World {
             return;
         }
         machine.starts += 1;
+        // The operator makes room for more.
+        machine.set_aside.extend(machine.disk.take_folders_set_aside());
         let misdirected = Misdirected::at(std::mem::take(&mut machine.misdirect));
         let was_to_misread = !misdirected.is_over();
         machine.disk.lose_writes(HARD_STATE, None);
@@ -67,7 +69,7 @@ impl World {
     }
 
     /// Takes the same two steps as a real node.
-    pub(super) fn start_server(
+    pub(crate) fn start_server(
         &self,
         node: usize,
         disk: &SimDisk,
@@ -89,9 +91,6 @@ impl World {
         if let Some(pinned_bytes) = of_run.pinned_bytes {
             service = service.with_pinned_bytes(pinned_bytes);
         }
-
-        // The operator makes room for more.
-        self.node(node).disk.take_folders_set_aside();
 
         let machine = KvMachine::new().supporting(FeatureLevels::up_to(self.node(node).supported_level));
         let directory = DataDir::open(&settings.node, disk, ids(3), machine, of_run.log_place)?;
@@ -132,10 +131,12 @@ impl World {
         });
         let is_in_memory = |raft: &Raft| raft.log().last_evicted() == raft.log().base().index;
         self.coverage.add(Count::StartWithEvicted, (!server.replica().raft().is_none_or(is_in_memory)).into());
-        let (checkers, log) = (&mut self.checkers, log.unwrap_or_default());
-        let verdict = checkers.disks.recovered(node, server.replica(), &log, has_lost, &checkers.ledger);
-        checkers.ledger.note_log_at_start(node, log);
-        self.require(verdict);
+        if !self.node(node).is_stray {
+            let (checkers, log) = (&mut self.checkers, log.unwrap_or_default());
+            let verdict = checkers.disks.recovered(node, server.replica(), &log, has_lost, &checkers.ledger);
+            checkers.ledger.note_log_at_start(node, log);
+            self.require(verdict);
+        }
         self.checkers.begin(node);
 
         let identity = PeerIdentity { id, disk: storage.identity().disk, incarnation: storage.incarnation() };
@@ -170,6 +171,7 @@ impl World {
             late_comparisons: Vec::new(),
             held_clock: None,
             restart_after: None,
+            is_outdated: false,
             storage,
         });
         let clock = self.node(node).clock(self.now, self.now);
@@ -179,7 +181,9 @@ impl World {
         self.node_mut(node).process = Some(process);
 
         // The new disk ID has put an end to a rollback.
-        self.checkers.alarms.end(node, Circumstance::RolledBackDisk);
+        if !self.node(node).is_stray {
+            self.checkers.alarms.end(node, Circumstance::RolledBackDisk);
+        }
     }
 
     /// The state of a corrupt disk after a server has started from it.

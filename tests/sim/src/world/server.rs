@@ -9,7 +9,7 @@ use raft_core::{Effect, Instant};
 use raft_net::Frame;
 use raft_node::driver::{ClientEvent, Completion, Next, PeerEvent, Request, Work};
 use raft_node::testing::guards::Guard;
-use raft_node::{ConnectionId, Failure, NodeEvent, PeerIdentity, PeerMessage, SnapshotDone, Waiter};
+use raft_node::{ConnectionId, Failure, NodeError, NodeEvent, PeerIdentity, PeerMessage, SnapshotDone, Waiter};
 use tokio::sync::oneshot;
 
 use super::{Event, World};
@@ -205,7 +205,7 @@ impl World {
         let due = HashDue::of(process.server.replica(), process.restores, from, &message, &mut self.coverage);
         process.server.step(now, PeerEvent::Message { from, message }.into());
 
-        if let Some(due) = due {
+        if let Some(due) = due.filter(|_| !self.node(node).is_stray) {
             let verdict = due.check_sent(process.server.replica());
             self.require_property("Equal state at equal index", verdict.map_err(|what| format!("{id} {what}")));
         }
@@ -252,6 +252,10 @@ impl World {
                 Next::Drain => {}
                 Next::Wait => break ControlFlow::Continue(()),
                 Next::Exit => break ControlFlow::Break(()),
+                Next::Fail(NodeError::DiskOutdated) if is_stray => {
+                    process.is_outdated = true;
+                    break ControlFlow::Break(());
+                }
                 Next::Fail(error) => {
                     // No fault of a run gives a server cause for this, whatever has happened to its machine.
                     let verdict =
@@ -349,6 +353,9 @@ impl World {
         match event {
             NodeEvent::SnapshotTaken { size_bytes, .. } => {
                 self.largest_snapshot = self.largest_snapshot.max(*size_bytes)
+            }
+            NodeEvent::Protocol { effect: Effect::SnapshotInstalled { .. }, .. } => {
+                self.coverage.count(Count::SnapshotInstalled)
             }
             NodeEvent::DamageFound { .. } => self.coverage.count(Count::ScrubFound),
             NodeEvent::Protocol { effect: Effect::Recovered { .. }, .. } if is_recovering => {

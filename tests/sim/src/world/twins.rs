@@ -47,9 +47,8 @@ impl World {
 
     /// The machine that a server's link to another one reaches, if it is up.
     pub(crate) fn linked_machine(&mut self, from: usize, to: NodeId, kind: LinkKind) -> Option<usize> {
-        let home = index_of(to);
-        let second = self.pair().filter(|(first, _)| *first == home).map(|(_, second)| second);
-        [Some(home), second].into_iter().flatten().find(|index| self.network.link(from, *index, kind).up.is_some())
+        (0..self.nodes.len())
+            .find(|&index| self.node(index).id == to && self.network.link(from, index, kind).up.is_some())
     }
 
     pub(crate) fn inject_twins(&mut self) {

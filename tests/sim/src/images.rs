@@ -1,0 +1,270 @@
+//! An operator's mistakes with images of disks (rule 18): a majority returns to old ones, or a second cluster starts from them.
+//!
+//! Raft promises nothing then. raftd promises that every acknowledged write stays on some disk.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use kv_store::{ClientId, Command, Envelope, KvStore, Principal, SessionHeader, Stamp};
+use raft_core::{Instant, Payload};
+use raft_node::Waiter;
+use raft_node::cluster::Trouble;
+use raft_node::driver::Request;
+use raft_node::testing::guards::Circumstance;
+use raft_storage::MemDisk;
+use tokio::sync::oneshot;
+
+use crate::coverage::Count;
+use crate::disk::{Misdirected, SimDisk};
+use crate::healthy::{converge, members, patience, serve, voters};
+use crate::node::{KvEvent, Node, ProcessEvent};
+use crate::scenario::Scenario;
+use crate::time::{SECONDS, Time};
+use crate::world::World;
+
+const PROPERTY: &str = "Every acknowledged write stays on some disk";
+
+/// More than the second history gets. A server cannot tell a longer one from its own, if the difference is compacted.
+const FORGOTTEN_WRITES: usize = 60;
+
+/// What becomes of the server with the latest disk while the others go on from their images.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Fate {
+    Runs,
+    CutOff,
+    Down,
+    /// It runs on its image too, until the operator notices the mistake.
+    PutBack,
+}
+
+/// A write that has created its own key.
+struct Write {
+    key: Bytes,
+    command: Bytes,
+}
+
+/// The writes here have no user, and each node ID must stand for one disk.
+pub(crate) const fn suits(scenario: &Scenario) -> bool {
+    scenario.load.is_none() && scenario.twin.is_none() && !scenario.has_users
+}
+
+/// All servers return to images, and only one voter keeps its latest disk.
+pub(crate) fn roll_back_majority(world: &mut World) {
+    converge(world);
+    let voters = voters(world);
+    let Some(leader) = world.leader().filter(|_| voters.len() >= 3) else { return };
+
+    let images = Vec::from_iter(world.nodes.iter().map(|node| node.disk.copy()));
+    let mut acknowledged = Vec::new();
+    for _ in 0..FORGOTTEN_WRITES / 10 {
+        acknowledged.extend(write_at(world, &[leader; 10]));
+    }
+    if world.random.chance(300) {
+        restart(world, leader, SECONDS);
+    }
+
+    // A server records once a second what is committed.
+    converge(world);
+    pass(world, 2 * SECONDS);
+    if world.violation.is_some() || acknowledged.len() < FORGOTTEN_WRITES {
+        return;
+    }
+
+    let intact = world.random.pick(&voters);
+    let latest = world.node(intact).disk.clone();
+    let absence = world.random.between(SECONDS, 6 * SECONDS);
+    let fate = world.random.pick(&[Fate::Runs, Fate::CutOff, Fate::Down, Fate::PutBack]);
+
+    return_to_images(world, images, (fate != Fate::PutBack).then_some(intact));
+    match fate {
+        Fate::CutOff => cut_off(world, intact),
+        Fate::Down => restart(world, intact, absence),
+        Fate::Runs | Fate::PutBack => {}
+    }
+
+    pass(world, absence - SECONDS / 2);
+    let of_second_history = write_at(world, &voters);
+    let installed = world.coverage.times(Count::SnapshotInstalled);
+    if fate == Fate::PutBack {
+        restart(world, intact, SECONDS / 10);
+        world.node_mut(intact).disk = latest;
+    }
+    world.heal_network();
+    world.release_held_back();
+
+    for _ in 0..2 {
+        pass(world, 3 * SECONDS);
+        let restarted = world.random.pick(&voters);
+        restart(world, restarted, SECONDS / 10);
+    }
+    pass(world, patience(&world.scenario));
+
+    world.coverage.count(Count::MajorityRolledBack);
+    world.coverage.add(Count::SecondHistory, (!of_second_history.is_empty()).into());
+    world.coverage.add(Count::Forked, count_with(world, Trouble::Forked));
+
+    // The limit that the manual names: a snapshot of the longer history looks like any that a lagging server gets.
+    if world.coverage.times(Count::SnapshotInstalled) == installed {
+        acknowledged.extend(of_second_history);
+    }
+    check_kept(world, acknowledged);
+}
+
+fn return_to_images(world: &mut World, images: Vec<MemDisk>, spared: Option<usize>) {
+    world.trace.line(world.now, || "the disks return to their images".to_owned());
+    world.connections.clear();
+
+    // Each history makes the disks of the other look outdated.
+    world.checkers.alarms.note_everywhere(Circumstance::RolledBackMajority);
+    world.checkers.alarms.note_everywhere(Circumstance::RolledBackDisk);
+
+    for (node, image) in images.into_iter().enumerate() {
+        world.node_mut(node).is_stray = true;
+        if Some(node) != spared {
+            let pause = world.random.below(SECONDS);
+            restart(world, node, pause);
+            world.node_mut(node).disk = image;
+        }
+    }
+}
+
+/// Starts a copy of each member at a new address. All checkers go on for the originals, whose members must stay theirs.
+pub(crate) fn copy_cluster(world: &mut World) {
+    converge(world);
+    let originals = members(world);
+    if world.violation.is_some() || originals.len() < 2 {
+        return;
+    }
+
+    let copies = Vec::from_iter(originals.iter().map(|original| add_copy(world, *original, &originals)));
+    for &copy in &copies {
+        let at = world.now + world.random.below(SECONDS);
+        world.plan_start(copy, at);
+    }
+    pass(world, 8 * SECONDS);
+
+    // A copy could take the place of an original that is down.
+    let mut acknowledged = Vec::new();
+    for _ in 0..2 {
+        let restarted = world.random.pick(&originals);
+        restart(world, restarted, 3 * SECONDS);
+        pass(world, 2 * SECONDS);
+
+        acknowledged.extend(write_at(world, &originals));
+        if !write_at(world, &copies).is_empty() {
+            world.require_property("A copied cluster stays out", Err("a copy has acknowledged a write".to_owned()));
+        }
+        converge(world);
+    }
+    serve(world);
+
+    world.coverage.count(Count::ClusterCopied);
+    world.coverage.add(Count::CopyStayedOut, count_with(world, Trouble::ClusterCopied));
+    check_kept(world, acknowledged);
+}
+
+/// Adds a machine with an image of `original`, whose flags list the copies of all `members`.
+fn add_copy(world: &mut World, original: usize, members: &[usize]) -> usize {
+    let address_of_copy = |node: usize| format!("copy{}:7002", node + 1);
+    let listed = members.iter().map(|member| (world.node(*member).id, address_of_copy(*member)));
+
+    let mut copy = Node::new(original, &world.scenario);
+    copy.config.cluster = BTreeMap::from_iter(listed);
+    copy.config.join.clear();
+    copy.peer_address = address_of_copy(original);
+    copy.supported_level = world.node(original).supported_level;
+    copy.disk = world.node(original).disk.copy();
+    copy.is_stray = true;
+
+    let index = world.nodes.len();
+    world.nodes.push(copy);
+    world.checkers.alarms.add_copy_of(original);
+    world.checkers.alarms.note(index, Circumstance::CopiedCluster);
+    index
+}
+
+fn pass(world: &mut World, time: Time) {
+    world.run_until(world.now + time);
+}
+
+fn restart(world: &mut World, node: usize, pause: Time) {
+    world.end_process(node);
+    world.plan_start(node, world.now + pause);
+}
+
+fn cut_off(world: &mut World, node: usize) {
+    for other in (0..world.nodes.len()).filter(|other| *other != node) {
+        world.cut_all(&[(node, other), (other, node)]);
+    }
+}
+
+fn count_with(world: &World, trouble: Trouble) -> u64 {
+    let processes = world.nodes.iter().filter_map(|node| node.process.as_ref());
+    processes.filter(|process| process.server.replica().trouble().as_ref() == Some(&trouble)).count() as u64
+}
+
+// --- writes ------------------------------------------------------------------------------------------------------
+
+/// Sends a write to each of `nodes`. Returns those that are acknowledged within half a second.
+fn write_at(world: &mut World, nodes: &[usize]) -> Vec<Write> {
+    let mut sent = Vec::new();
+    for &node in nodes {
+        let client = ClientId(world.random.bits());
+        let Some(process) = &world.node(node).process else { continue };
+        let write = Write::new(client, Stamp(process.server.replica().cluster_time().0));
+
+        let (answer, answered) = oneshot::channel();
+        let request = Request::Propose(write.command.clone());
+        let event = KvEvent::Request { waiter: Waiter::Propose(answer), request, deadline: Instant(u64::MAX) };
+        world.arrive(node, process.number, ProcessEvent::Server(event));
+        sent.push((write, answered));
+    }
+    pass(world, SECONDS / 2);
+
+    // The reply may be a refusal, such as that of a full store.
+    let stores = world.nodes.iter().filter_map(|node| Some(node.process.as_ref()?.store()));
+    sent.retain_mut(|(write, answered)| {
+        matches!(answered.try_recv(), Ok(Ok(_))) && stores.clone().any(|store| write.is_in(store))
+    });
+    sent.into_iter().map(|(write, _)| write).collect()
+}
+
+impl Write {
+    fn new(client: ClientId, now: Stamp) -> Self {
+        let key = Bytes::from(format!("image/{:x}", client.0));
+        let session = SessionHeader::only(client, now, Stamp(now.0 + 5 * SECONDS));
+        let command = Command::Increment { key: key.clone(), by: 1 };
+
+        Self { key, command: Envelope { session, principal: Principal::nobody(), command }.encode() }
+    }
+
+    fn is_in(&self, store: &KvStore) -> bool {
+        store.get_at(&self.key, store.revision()).is_some()
+    }
+}
+
+fn check_kept(world: &mut World, mut missing: Vec<Write>) {
+    for (node, machine) in world.nodes.iter().enumerate() {
+        strike_kept(world, node, &machine.disk, &mut missing);
+        for folder in machine.set_aside.iter().chain(&machine.disk.take_folders_set_aside()) {
+            strike_kept(world, node, folder, &mut missing);
+        }
+    }
+
+    if let Some(first) = missing.first() {
+        world.require_property(PROPERTY, Err(format!("{} are gone, such as {:?}", missing.len(), first.key)));
+    }
+}
+
+/// Removes from `missing` the writes that the log or the snapshot in a directory has.
+fn strike_kept(world: &World, node: usize, directory: &MemDisk, missing: &mut Vec<Write>) {
+    let stretches = raft_storage::survey(directory.copy()).map(|survey| survey.stretches).unwrap_or_default();
+    for entry in stretches.iter().flat_map(|stretch| &stretch.entries) {
+        missing.retain(|write| !matches!(&entry.payload, Payload::Command(command) if *command == write.command));
+    }
+
+    let disk = SimDisk::new(directory.copy(), Misdirected::default());
+    if let Ok(started) = world.start_server(node, &disk, 0) {
+        missing.retain(|write| !write.is_in(started.server.replica().machine().store()));
+    }
+}
