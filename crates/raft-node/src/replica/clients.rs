@@ -5,9 +5,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use raft_core::{Input, Instant, LogIndex, LogPosition, NodeId};
 
-use super::large_replies::MAX_WHOLE_REPLY_BYTES;
-use super::pending::{self, Kind, NEVER, PendingRequest, RequestId, Requester};
+use super::requests::large_replies::MAX_WHOLE_REPLY_BYTES;
 use super::requests::{QueuedCommand, Route, Ticket};
+use super::shared::pending::{self, Kind, NEVER, PendingRequest, RequestId, Requester};
 use super::{MemberRequest, Replica, Request};
 use crate::machine::StateMachine;
 use crate::messages::answer::{Answer, Failure, MAX_COMMAND_BYTES};

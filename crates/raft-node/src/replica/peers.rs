@@ -6,9 +6,9 @@ use raft_core::{Body, ClusterId, DiskId, Input, LogIndex, Message, NodeId};
 use raft_net::LinkKind;
 use raft_net::peer::SendError;
 
-use super::pending::Requester;
 use super::requests::Route;
 use super::shared::Formed;
+use super::shared::pending::Requester;
 use super::{PeerEvent, PeerIdentity, Replica, formation};
 use crate::machine::StateMachine;
 use crate::messages::answer::{Answer, Failure};

@@ -7,10 +7,11 @@ use raft_core::{
     Raft, RoleName, Term,
 };
 
-use super::hold::LeadershipHold;
+use super::integrity::log_repair;
 use super::membership::is_unconfigured;
 use super::shared::Formed;
-use super::{LeaderChange, LevelBlocked, MAX_PENDING_READS, Replica, log_repair};
+use super::shared::hold::LeadershipHold;
+use super::{LeaderChange, LevelBlocked, MAX_PENDING_READS, Replica};
 use crate::machine::StateMachine;
 use crate::machine::feature_levels::FeatureLevels;
 use crate::messages::answer::{Leadership, Members};

@@ -5,6 +5,7 @@
 
 mod agreement;
 mod claim;
+mod founding;
 
 use std::collections::BTreeMap;
 use std::time::Duration;

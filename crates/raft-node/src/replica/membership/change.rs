@@ -17,8 +17,8 @@ use raft_core::{
 use super::Membership;
 use super::inquiry::Found;
 use crate::messages::answer::{Answer, Failure, Members};
-use crate::replica::pending::RequestId;
 use crate::replica::shared::Shared;
+use crate::replica::shared::pending::RequestId;
 
 /// A change of the membership, as an operator requests it.
 #[derive(Clone, Debug, PartialEq, Eq)]

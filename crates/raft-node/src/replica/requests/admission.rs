@@ -15,8 +15,8 @@ use super::window::Window;
 use crate::machine::label::Class;
 use crate::messages::answer::{Answer, Failure};
 use crate::observe::metrics::Limit;
-use crate::replica::pending::{MAX_PENDING_COMMANDS, RequestId};
 use crate::replica::shared::Shared;
+use crate::replica::shared::pending::{MAX_PENDING_COMMANDS, RequestId};
 
 /// The maximum size of all commands in progress. It only bounds the memory: time usually ends a wait long before.
 const MAX_BYTES: usize = 64 << 20;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use raft_core::{Incarnation, NodeId};
 
 use super::window::Sent;
-use crate::replica::pending::RequestId;
+use crate::replica::shared::pending::RequestId;
 
 /// How many request numbers an incarnation has, as a power of two: enough for four months at 100,000 requests a second.
 /// After that they overlap with those of the next incarnation, which no leader remembers by then.

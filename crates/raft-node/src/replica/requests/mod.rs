@@ -5,12 +5,14 @@
 mod admission;
 mod commands;
 mod forwards;
+pub(super) mod large_replies;
 mod queue;
 mod reads;
 mod retries;
 mod shedding;
 mod ticket;
 mod transfer;
+pub(super) mod vetting;
 mod window;
 
 use raft_core::{Config, Instant, NodeId};
@@ -20,7 +22,7 @@ use self::forwards::{Forwarded, Forwards, milliseconds};
 use self::reads::Reads;
 pub(super) use self::ticket::{QueuedCommand, Route, Ticket};
 use self::transfer::Transfers;
-use super::pending::RequestId;
+use super::shared::pending::RequestId;
 use super::shared::{LeadershipState, Shared};
 use crate::messages::answer::{Answer, Failure, Leadership, MAX_COMMAND_BYTES};
 use crate::messages::peer::PeerMessage;

@@ -13,7 +13,7 @@ use raft_core::Instant;
 
 use super::ticket::QueuedCommand;
 use crate::machine::label::Class;
-use crate::replica::pending::RequestId;
+use crate::replica::shared::pending::RequestId;
 
 /// Accepted work cannot be refused. So it goes first once its lane has stood still for this long, however many small
 /// senders there are.

@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use raft_core::{LogIndex, ReadFailure, ReadId};
 
 use crate::messages::answer::{Answer, Failure};
-use crate::replica::pending::RequestId;
 use crate::replica::shared::Shared;
+use crate::replica::shared::pending::RequestId;
 
 /// The reads in progress. Those that arrive in one iteration share a read index.
 #[derive(Debug, Default)]

@@ -6,7 +6,7 @@ use std::collections::hash_map::Entry;
 use bytes::Bytes;
 
 use super::ticket::{QueuedCommand, Ticket};
-use crate::replica::pending::RequestId;
+use crate::replica::shared::pending::RequestId;
 
 /// The commands in progress, by session and sequence. Nothing depends on their order.
 #[derive(Debug, Default)]

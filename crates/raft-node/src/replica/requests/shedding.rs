@@ -11,8 +11,8 @@ use raft_core::Instant;
 use super::ticket::QueuedCommand;
 use crate::machine::label::Class;
 use crate::observe::event::NodeEvent;
-use crate::replica::pending::RequestId;
 use crate::replica::shared::Shared;
+use crate::replica::shared::pending::RequestId;
 
 /// A refusal after this wait shows a standing queue. After a shorter one, it may only show an impatient client.
 const STANDING_AFTER: Duration = Duration::from_secs(1);

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use raft_core::{Instant, Term};
 
 use crate::machine::label::{Class, Label};
-use crate::replica::pending::RequestId;
+use crate::replica::shared::pending::RequestId;
 
 /// Applying a small command takes about as long as replicating so many bytes. The window corrects an error in this.
 const BYTES_PER_EFFORT: u64 = 512;

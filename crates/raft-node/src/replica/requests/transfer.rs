@@ -6,8 +6,8 @@
 use raft_core::{Instant, NodeId, Term, TransferFailure};
 
 use crate::messages::answer::{Answer, Failure, Leadership};
-use crate::replica::pending::RequestId;
 use crate::replica::shared::Shared;
+use crate::replica::shared::pending::RequestId;
 
 /// A request whose transfer this leader has started.
 #[derive(Debug)]

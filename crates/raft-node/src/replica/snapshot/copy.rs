@@ -15,8 +15,8 @@ use crate::machine::StateMachine;
 use crate::messages::answer::{Answer, CopyCursor, Failure, StateCopy};
 use crate::observe::event::NodeEvent;
 use crate::observe::metrics::Limit;
-use crate::replica::pending::RequestId;
 use crate::replica::shared::Shared;
+use crate::replica::shared::pending::RequestId;
 
 /// The maximum number of snapshots kept for copies. Each is a file as large as the state.
 const MAX_COPIED_SNAPSHOTS: usize = 2;

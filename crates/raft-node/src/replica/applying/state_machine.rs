@@ -5,9 +5,6 @@ use std::time::Duration;
 
 use raft_core::{Body, Entry, Input, Instant, LogIndex, LogPosition, Message, NodeId, Payload, Raft, Snapshot, Term};
 
-use super::shared::Formed;
-use super::state_check::{Finding, Versions};
-use super::{REPLY_BYTES_PER_EFFORT, Replica};
 use crate::disk::jobs::{SnapshotDone, SnapshotJob};
 use crate::machine::StateMachine;
 use crate::machine::any_typed::Purpose;
@@ -15,6 +12,9 @@ use crate::messages::answer::Failure;
 use crate::messages::peer::{PeerMessage, STREAMED_CHUNKS_VERSION};
 use crate::observe::event::NodeEvent;
 use crate::observe::recorder::Observation;
+use crate::replica::integrity::state_check::{Finding, Versions};
+use crate::replica::shared::Formed;
+use crate::replica::{REPLY_BYTES_PER_EFFORT, Replica};
 
 /// More than the cache misses that a processor waits for at once; few enough for their memory to stay in its nearest cache.
 const PREFETCHED_ENTRIES: u64 = 32;
@@ -24,7 +24,7 @@ const MAX_APPLY_TIME: Duration = Duration::from_millis(5);
 impl<M: StateMachine, W> Replica<M, W> {
     /// Applies committed entries within the budget of this iteration. A restarted server has its whole log to apply,
     /// and must receive and send heartbeats meanwhile.
-    pub(super) fn apply_committed(&mut self) {
+    pub(in crate::replica) fn apply_committed(&mut self) {
         let mut prefetched = self.shared.applied;
         let timer = self.stopwatch.map(|read| (read, read() + MAX_APPLY_TIME));
         while self.apply_budget > 0 && self.can_apply() {
@@ -44,7 +44,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     /// Whether the next entry is committed, and need not be read from the disk first. A durable machine must have applied it.
-    pub(super) fn can_apply(&self) -> bool {
+    pub(in crate::replica) fn can_apply(&self) -> bool {
         let is_at_hand = |raft: &Raft| self.evicted.next_to_apply(raft.log(), self.shared.applied).is_some();
         let is_done = self.durable.as_ref().is_none_or(|durable| durable.has(self.shared.applied.next()));
         let is_free = self.is_machine_readable() && !self.loans.is_hash_due;
@@ -52,11 +52,11 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     /// Whether the machine has memory to free, and nothing better to do.
-    pub(super) fn can_sweep(&self) -> bool {
+    pub(in crate::replica) fn can_sweep(&self) -> bool {
         !self.shared.has_more_to_apply() && self.shared.is_state_usable() && self.machine.has_garbage()
     }
 
-    pub(super) fn sweep(&mut self) {
+    pub(in crate::replica) fn sweep(&mut self) {
         if self.can_sweep() {
             self.snapshots.note_freed(self.machine.sweep(self.slice_effort));
         }
@@ -163,7 +163,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     /// Compares the states, as the leader does regularly.
-    pub(super) fn compare_states(&mut self) {
+    pub(in crate::replica) fn compare_states(&mut self) {
         let has_hashes = match &self.durable {
             Some(durable) => durable.has_hashes(),
             None => self.machine.typed().is_some() || self.machine.state_hash().is_some(),
@@ -184,7 +184,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.begin_comparison(index);
     }
 
-    pub(super) fn begin_comparison(&mut self, index: LogIndex) {
+    pub(in crate::replica) fn begin_comparison(&mut self, index: LogIndex) {
         let mut versions = Versions::default();
         if self.machine.typed().is_some() {
             versions.is_typed = true;
@@ -196,7 +196,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.send_state_hash();
     }
 
-    pub(super) fn is_at_compared_index(&self) -> bool {
+    pub(in crate::replica) fn is_at_compared_index(&self) -> bool {
         self.state_check.compares_at(self.shared.applied)
             && self.shared.is_state_usable()
             && !self.shared.is_between_slices
@@ -215,7 +215,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
     }
 
-    pub(super) fn send_hash(&mut self, hash: u128) {
+    pub(in crate::replica) fn send_hash(&mut self, hash: u128) {
         let finding = self.state_check.send_hash(&mut self.shared, hash);
         self.handle_finding(finding);
     }
@@ -227,7 +227,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
     }
 
-    pub(super) fn handle_finding(&mut self, finding: Finding) {
+    pub(in crate::replica) fn handle_finding(&mut self, finding: Finding) {
         match finding {
             Finding::Pending => {}
             Finding::Diverges(index) => self.quarantine(NodeEvent::Quarantined { index }, self.shared.applied),
@@ -236,7 +236,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     /// Stops using this server's state, which is wrong or cannot advance, until it has a snapshot at `needed` or later.
-    pub(super) fn quarantine(&mut self, why: NodeEvent, needed: LogIndex) {
+    pub(in crate::replica) fn quarantine(&mut self, why: NodeEvent, needed: LogIndex) {
         self.shared.is_quarantined = true;
         self.shared.counters.quarantines += 1;
         self.shared.events.push(why);
@@ -263,7 +263,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     // --- snapshots -----------------------------------------------------------------------------------------------
 
     /// Handles the result of a snapshot job.
-    pub(super) fn handle_snapshot_done(&mut self, done: SnapshotDone<M>) {
+    pub(in crate::replica) fn handle_snapshot_done(&mut self, done: SnapshotDone<M>) {
         let shared = &mut self.shared;
         match done {
             SnapshotDone::Written => self.snapshots.handle_written(),
@@ -343,7 +343,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     /// Replaces the state by the leader's snapshot at `last`. Nothing is applied until it is restored.
-    pub(super) fn begin_restore(&mut self, last: LogPosition) {
+    pub(in crate::replica) fn begin_restore(&mut self, last: LogPosition) {
         let snapshot = self.shared.raft().and_then(Raft::snapshot).filter(|snapshot| snapshot.last == last);
         self.shared.restoring = snapshot.cloned();
         self.shared.counters.snapshots_installed += 1;
@@ -362,7 +362,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.snapshots.submit(SnapshotJob::Restore { last });
     }
 
-    pub(super) fn handle_restored(&mut self, last: LogPosition, mut machine: Box<M>) {
+    pub(in crate::replica) fn handle_restored(&mut self, last: LogPosition, mut machine: Box<M>) {
         if self.is_lent() {
             self.loans.restored = Some((last, machine));
             return;
@@ -383,7 +383,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     /// Switches to the state of `snapshot`.
-    pub(super) fn use_restored(&mut self, snapshot: &Snapshot) {
+    pub(in crate::replica) fn use_restored(&mut self, snapshot: &Snapshot) {
         let last = snapshot.last;
         self.machine.raise_feature_level(snapshot.configuration.feature_level());
         (self.shared.applied, self.shared.is_between_slices) = (last.index, false);

@@ -14,14 +14,14 @@ use std::collections::VecDeque;
 use bytes::Bytes;
 use raft_core::{Configuration, Entry, LogIndex, LogPosition, NodeId, Payload, Raft};
 
-use super::Replica;
-use super::shared::{Formed, Shared};
 use crate::disk::jobs::{MachineDone, MachineJob, Resumption, SnapshotDone};
 use crate::error::StartError;
 use crate::machine::StateMachine;
 use crate::machine::committed::Committed;
 use crate::machine::durable::machine::Mark;
 use crate::observe::event::NodeEvent;
+use crate::replica::Replica;
+use crate::replica::shared::{Formed, Shared};
 
 /// The most entries in a batch, and the size at which it ends. Readers wait for the batch that is being applied.
 const MAX_BATCH_ENTRIES: usize = 1_024;
@@ -29,7 +29,7 @@ const MAX_BATCH_BYTES: usize = 4 << 20;
 
 /// What the replica knows of the machine.
 #[derive(Debug, Default)]
-pub(super) struct DurableState {
+pub(in crate::replica) struct DurableState {
     /// The machine has the entries up to here.
     mark: LogIndex,
     /// The hash of that state.
@@ -49,25 +49,25 @@ enum Work {
 }
 
 impl DurableState {
-    pub(super) fn has(&self, index: LogIndex) -> bool {
+    pub(in crate::replica) fn has(&self, index: LogIndex) -> bool {
         index <= self.mark
     }
 
     /// `None` for an entry that the machine had before this start. No request waits for those.
-    pub(super) fn take_reply(&mut self, index: LogIndex) -> Option<Bytes> {
+    pub(in crate::replica) fn take_reply(&mut self, index: LogIndex) -> Option<Bytes> {
         self.replies.pop_front_if(|(of, _)| *of == index).map(|(_, reply)| reply)
     }
 
-    pub(super) const fn has_hashes(&self) -> bool {
+    pub(in crate::replica) const fn has_hashes(&self) -> bool {
         self.hash.is_some()
     }
 
-    pub(super) fn hash_at(&self, index: LogIndex) -> Option<u128> {
+    pub(in crate::replica) fn hash_at(&self, index: LogIndex) -> Option<u128> {
         self.hash.filter(|_| self.mark == index)
     }
 
     /// The snapshot whose file the machine reads.
-    pub(super) const fn importing(&self) -> Option<LogPosition> {
+    pub(in crate::replica) const fn importing(&self) -> Option<LogPosition> {
         if let Some(Work::Import(last)) = self.work { Some(last) } else { None }
     }
 }
@@ -101,7 +101,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     /// Gives an idle machine its next work.
-    pub(super) fn advance_durable(&mut self) {
+    pub(in crate::replica) fn advance_durable(&mut self) {
         self.serve_followers_with_data();
         let (Some(durable), Some(Formed { cluster, raft, .. })) = (&mut self.durable, &self.shared.formed) else {
             return;
@@ -159,7 +159,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     /// Handles the result of a job of the machine.
-    pub(super) fn handle_machine_done(&mut self, done: MachineDone) {
+    pub(in crate::replica) fn handle_machine_done(&mut self, done: MachineDone) {
         let Some(durable) = &mut self.durable else { return };
         match done {
             MachineDone::Applied { last, hash, replies } => {

@@ -13,13 +13,13 @@ const MARK_INTERVAL: Duration = Duration::from_millis(100);
 const MAX_MARKS: usize = 1_024;
 
 #[derive(Debug, Default)]
-pub(super) struct Lag {
+pub(in crate::replica) struct Lag {
     /// Commit indices that are not reached yet, with the times at which they became known.
     marks: VecDeque<(LogIndex, Instant)>,
 }
 
 impl Lag {
-    pub(super) fn observe(&mut self, now: Instant, reached: LogIndex, commit: LogIndex) {
+    pub(in crate::replica) fn observe(&mut self, now: Instant, reached: LogIndex, commit: LogIndex) {
         while self.marks.pop_front_if(|(index, _)| *index <= reached).is_some() {}
 
         let is_due = match self.marks.back() {
@@ -32,18 +32,18 @@ impl Lag {
     }
 
     /// Takes a pause that has just ended out of the lag.
-    pub(super) fn excuse(&mut self, pause: Range<Instant>) {
+    pub(in crate::replica) fn excuse(&mut self, pause: Range<Instant>) {
         for (_, at) in &mut self.marks {
             *at = at.after(pause.end.since(pause.start)).min(pause.end);
         }
     }
 
     /// When the oldest entry that is not reached was committed.
-    pub(super) fn since(&self) -> Option<Instant> {
+    pub(in crate::replica) fn since(&self) -> Option<Instant> {
         self.marks.front().map(|(_, at)| *at)
     }
 
-    pub(super) fn at(&self, now: Instant) -> Duration {
+    pub(in crate::replica) fn at(&self, now: Instant) -> Duration {
         self.since().map_or(Duration::ZERO, |since| now.since(since))
     }
 }

@@ -18,36 +18,36 @@ pub struct LeadershipHold(Arc<()>);
 
 /// A transfer that waits for the holds.
 #[derive(Debug)]
-pub(super) struct Delayed {
-    pub(super) to: Option<NodeId>,
+pub(in crate::replica) struct Delayed {
+    pub(in crate::replica) to: Option<NodeId>,
     /// The term of the leadership that is to be transferred.
-    pub(super) term: Term,
-    pub(super) since: Instant,
+    pub(in crate::replica) term: Term,
+    pub(in crate::replica) since: Instant,
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Holds {
+pub(in crate::replica) struct Holds {
     /// All holds are clones of this one.
     original: LeadershipHold,
-    pub(super) delayed: Option<Delayed>,
+    pub(in crate::replica) delayed: Option<Delayed>,
     poll_at: Instant,
 }
 
 impl Holds {
-    pub(super) fn add(&self) -> LeadershipHold {
+    pub(in crate::replica) fn add(&self) -> LeadershipHold {
         self.original.clone()
     }
 
-    pub(super) fn is_held(&self) -> bool {
+    pub(in crate::replica) fn is_held(&self) -> bool {
         Arc::strong_count(&self.original.0) > 1
     }
 
-    pub(super) fn wakeup(&self) -> Option<Instant> {
+    pub(in crate::replica) fn wakeup(&self) -> Option<Instant> {
         self.delayed.as_ref().map(|_| self.poll_at)
     }
 
     /// Takes the transfer that has waited, if it may begin.
-    pub(super) fn take_due(&mut self, now: Instant, election_timeout: Duration) -> Option<Delayed> {
+    pub(in crate::replica) fn take_due(&mut self, now: Instant, election_timeout: Duration) -> Option<Delayed> {
         let is_held = self.is_held();
         let max_delay = MAX_DELAY.max(election_timeout);
         self.poll_at = now.after(POLL_INTERVAL);

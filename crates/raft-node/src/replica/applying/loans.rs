@@ -8,12 +8,12 @@ use std::time::Duration;
 
 use raft_core::{Instant, LogIndex, LogPosition};
 
-use super::Replica;
 use crate::disk::jobs::{MachineJob, SnapshotDone};
 use crate::machine::any_typed::{Product, Purpose, ReadBack, Returned};
 use crate::machine::{Need, StateMachine};
 use crate::messages::answer::Failure;
 use crate::observe::event::NodeEvent;
+use crate::replica::Replica;
 
 /// After a comparison or a failed snapshot, the next one waits so many times as long as that has taken.
 const REST_FACTOR: u32 = 20;
@@ -23,20 +23,20 @@ const TRIED_BYTES_PER_SECOND: u64 = 128 << 10;
 const MAX_TRIED_BYTES: u64 = 2 << 20;
 
 #[derive(Debug)]
-pub(super) struct Loans<M> {
+pub(in crate::replica) struct Loans<M> {
     /// Otherwise the replica does the work itself.
-    pub(super) has_threads: bool,
+    pub(in crate::replica) has_threads: bool,
     /// The state is at the compared index, and must stay there.
-    pub(super) is_hash_due: bool,
+    pub(in crate::replica) is_hash_due: bool,
     /// The index of the state that is being encoded or read back, and when that began.
     encoding: Option<(LogIndex, Instant)>,
     /// The last state that was encoded, if it has not survived, and why.
     flaw: Option<(LogIndex, String)>,
     tried_revision: u64,
     try_at: Instant,
-    pub(super) size_bytes: u64,
+    pub(in crate::replica) size_bytes: u64,
     /// A machine from a leader's snapshot that waits for the app which it replaces.
-    pub(super) restored: Option<(LogPosition, Box<M>)>,
+    pub(in crate::replica) restored: Option<(LogPosition, Box<M>)>,
 }
 
 impl<M> Default for Loans<M> {
@@ -76,7 +76,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     /// Fails if a copy of the state at `covers` would not survive. A later state gets a new chance at once.
-    pub(super) fn check_copy(&mut self, covers: LogIndex) -> Result<(), Failure> {
+    pub(in crate::replica) fn check_copy(&mut self, covers: LogIndex) -> Result<(), Failure> {
         match self.loans.flaw {
             Some((index, _)) if index >= covers => return Err(Failure::CopyLost),
             Some(_) => self.snapshots.retry_now(self.shared.now),
@@ -86,7 +86,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     /// Begins the loan that is due, if any.
-    pub(super) fn advance_loans(&mut self) {
+    pub(in crate::replica) fn advance_loans(&mut self) {
         let dropped = self.machine.typed().map(|typed| typed.take_dropped_fields()).unwrap_or_default();
         self.shared.events.extend(dropped.into_iter().map(|path| NodeEvent::FieldDropped { path }));
 
@@ -111,7 +111,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         is_due && is_free && size_bytes <= MAX_TRIED_BYTES
     }
 
-    pub(super) fn lend(&mut self, purpose: Purpose) {
+    pub(in crate::replica) fn lend(&mut self, purpose: Purpose) {
         let Some(typed) = self.machine.typed() else { return };
         let task = typed.lend(purpose);
         self.shared.lent_since = Some(self.shared.now);
@@ -123,7 +123,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
     }
 
-    pub(super) fn handle_returned(&mut self, returned: Returned) {
+    pub(in crate::replica) fn handle_returned(&mut self, returned: Returned) {
         let (Some(typed), Some(since)) = (self.machine.typed(), self.shared.lent_since.take()) else { return };
         let took = self.shared.now.since(since);
 
@@ -151,7 +151,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.settle();
     }
 
-    pub(super) fn handle_read_back(&mut self, result: ReadBack) {
+    pub(in crate::replica) fn handle_read_back(&mut self, result: ReadBack) {
         let Some((index, began)) = self.loans.encoding.take() else { return };
         let now = self.shared.now;
         let rested_at = now.after(now.since(began) * REST_FACTOR);

@@ -7,12 +7,12 @@ use std::time::Duration;
 use bytes::Bytes;
 use raft_core::{Instant, NodeId};
 
-use super::shared::Shared;
 use crate::messages::extension::Extension;
 use crate::messages::peer::MAX_PEER_FRAME_BYTES;
+use crate::replica::shared::Shared;
 
 /// The largest reply that fits into a frame beside its header.
-pub(super) const MAX_WHOLE_REPLY_BYTES: usize = MAX_PEER_FRAME_BYTES - 64;
+pub(in crate::replica) const MAX_WHOLE_REPLY_BYTES: usize = MAX_PEER_FRAME_BYTES - 64;
 const PART_BYTES: usize = 2 << 20;
 /// A reply is dropped if it has not advanced for so long.
 const KEPT_FOR: Duration = Duration::from_secs(30);
@@ -22,18 +22,18 @@ type Key = (NodeId, u64);
 
 /// Each reply has the time at which it last advanced.
 #[derive(Debug, Default)]
-pub(super) struct LargeReplies {
+pub(in crate::replica) struct LargeReplies {
     sending: BTreeMap<Key, (Bytes, Instant)>,
     receiving: BTreeMap<Key, (Vec<u8>, Instant)>,
 }
 
 impl LargeReplies {
-    pub(super) fn begin(&mut self, shared: &mut Shared, key: Key, reply: Bytes) {
+    pub(in crate::replica) fn begin(&mut self, shared: &mut Shared, key: Key, reply: Bytes) {
         self.sending.insert(key, (reply, shared.now));
         self.send_part(shared, key, 0);
     }
 
-    pub(super) fn send_part(&mut self, shared: &mut Shared, key @ (to, id): Key, offset: usize) {
+    pub(in crate::replica) fn send_part(&mut self, shared: &mut Shared, key @ (to, id): Key, offset: usize) {
         let Some((reply, _)) = self.sending.remove(&key).filter(|(reply, _)| offset < reply.len()) else { return };
 
         let end = reply.len().min(offset + PART_BYTES);
@@ -46,7 +46,7 @@ impl LargeReplies {
     }
 
     /// Returns the reply once it is complete.
-    pub(super) fn handle_part(
+    pub(in crate::replica) fn handle_part(
         &mut self,
         shared: &mut Shared,
         key @ (from, id): Key,
@@ -69,7 +69,7 @@ impl LargeReplies {
         None
     }
 
-    pub(super) fn drop_stalled(&mut self, now: Instant) {
+    pub(in crate::replica) fn drop_stalled(&mut self, now: Instant) {
         self.sending.retain(|_, (_, advanced_at)| now.since(*advanced_at) < KEPT_FOR);
         self.receiving.retain(|_, (_, advanced_at)| now.since(*advanced_at) < KEPT_FOR);
     }

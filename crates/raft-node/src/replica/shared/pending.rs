@@ -14,33 +14,33 @@ use crate::messages::peer::PeerMessage;
 /// The maximum number of pending reads.
 pub(crate) const MAX_PENDING_READS: usize = 65_536;
 /// The maximum number of commands in progress.
-pub(super) const MAX_PENDING_COMMANDS: usize = 65_536;
+pub(in crate::replica) const MAX_PENDING_COMMANDS: usize = 65_536;
 /// The deadline of a request without one.
 pub(crate) const NEVER: Instant = Instant(u64::MAX);
 
 slotmap::new_key_type! {
     /// Identifies a pending request.
-    pub(super) struct RequestId;
+    pub(in crate::replica) struct RequestId;
 }
 
 impl RequestId {
     /// Converts the ID for jobs that go to another thread.
-    pub(super) fn to_number(self) -> u64 {
+    pub(in crate::replica) fn to_number(self) -> u64 {
         self.data().as_ffi()
     }
 
     /// Converts the ID for recordings: JavaScript's integers have 53 bits.
-    pub(super) fn to_short_number(self) -> u64 {
+    pub(in crate::replica) fn to_short_number(self) -> u64 {
         self.to_number() % (1 << 53)
     }
 
-    pub(super) fn from_number(number: u64) -> Self {
+    pub(in crate::replica) fn from_number(number: u64) -> Self {
         KeyData::from_ffi(number).into()
     }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Kind {
+pub(in crate::replica) enum Kind {
     Command,
     Read,
     Transfer,
@@ -50,7 +50,7 @@ pub(super) enum Kind {
 
 impl Kind {
     /// Its name in recordings.
-    pub(super) const fn name(self) -> &'static str {
+    pub(in crate::replica) const fn name(self) -> &'static str {
         match self {
             Self::Command => "write",
             Self::Read => "read",
@@ -73,7 +73,7 @@ impl Kind {
 
 /// The sender of a request, who gets the answer.
 #[derive(Debug)]
-pub(super) enum Requester<W> {
+pub(in crate::replica) enum Requester<W> {
     /// A client of this server.
     Client(W),
     /// A follower that forwarded a command or a transfer, under a number of its own.
@@ -81,16 +81,16 @@ pub(super) enum Requester<W> {
 }
 
 #[derive(Debug)]
-pub(super) struct PendingRequest<W> {
-    pub(super) kind: Kind,
-    pub(super) requester: Requester<W>,
-    pub(super) timeout: Duration,
+pub(in crate::replica) struct PendingRequest<W> {
+    pub(in crate::replica) kind: Kind,
+    pub(in crate::replica) requester: Requester<W>,
+    pub(in crate::replica) timeout: Duration,
     deadline: Instant,
 }
 
 /// The table of pending requests.
 #[derive(Debug)]
-pub(super) struct Pending<W> {
+pub(in crate::replica) struct Pending<W> {
     requests: SlotMap<RequestId, PendingRequest<W>>,
     counts: Counts,
 }
@@ -123,20 +123,20 @@ impl<W> Default for Pending<W> {
 }
 
 impl<W> Pending<W> {
-    pub(super) fn count(&self) -> usize {
+    pub(in crate::replica) fn count(&self) -> usize {
         self.requests.len()
     }
 
-    pub(super) const fn reads(&self) -> usize {
+    pub(in crate::replica) const fn reads(&self) -> usize {
         self.counts.reads
     }
 
-    pub(super) fn has(&self, request: RequestId) -> bool {
+    pub(in crate::replica) fn has(&self, request: RequestId) -> bool {
         self.requests.contains_key(request)
     }
 
     /// Adds a request. `Err` if there are too many of its kind.
-    pub(super) fn admit(
+    pub(in crate::replica) fn admit(
         &mut self,
         kind: Kind,
         requester: Requester<W>,
@@ -152,13 +152,13 @@ impl<W> Pending<W> {
     }
 
     /// The requests whose deadline has passed.
-    pub(super) fn overdue(&self, now: Instant) -> Vec<(RequestId, Kind)> {
+    pub(in crate::replica) fn overdue(&self, now: Instant) -> Vec<(RequestId, Kind)> {
         let overdue = self.requests.iter().filter(|(_, request)| request.deadline <= now);
         overdue.map(|(id, request)| (id, request.kind)).collect()
     }
 
     /// Removes a request, if it has no answer yet.
-    pub(super) fn take(&mut self, request: RequestId) -> Option<PendingRequest<W>> {
+    pub(in crate::replica) fn take(&mut self, request: RequestId) -> Option<PendingRequest<W>> {
         let pending = self.requests.remove(request)?;
         *self.counts.of(pending.kind) -= 1;
         Some(pending)
@@ -166,7 +166,7 @@ impl<W> Pending<W> {
 }
 
 /// The message that answers a forwarded request; `None` for kinds that are never forwarded.
-pub(super) fn reply_to_follower(forward: u64, answer: Answer) -> Option<PeerMessage> {
+pub(in crate::replica) fn reply_to_follower(forward: u64, answer: Answer) -> Option<PeerMessage> {
     match answer {
         Answer::Applied(reply) => Some(PeerMessage::ForwardReply { id: forward, outcome: Ok(reply) }),
         Answer::Failed(failure) => Some(PeerMessage::ForwardReply { id: forward, outcome: Err(failure.into()) }),

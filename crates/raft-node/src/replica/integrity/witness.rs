@@ -20,10 +20,10 @@ use raft_core::{
 use raft_net::{Announcement, Promises};
 use raft_storage::Mark;
 
-use super::shared::Shared;
 use crate::messages::extension::Extension;
 use crate::observe::event::NodeEvent;
 use crate::observe::trouble::Trouble;
+use crate::replica::shared::Shared;
 
 const TESTIFY_INTERVAL: Duration = Duration::from_secs(1);
 /// More than a cluster has members and joining nodes.
@@ -96,11 +96,11 @@ impl Witness {
     }
 
     /// Whether this server takes no part in the protocol.
-    pub(super) fn is_silent(&self) -> bool {
+    pub(in crate::replica) fn is_silent(&self) -> bool {
         self.standing != Standing::Sound
     }
 
-    pub(super) const fn trouble(&self) -> Option<Trouble> {
+    pub(in crate::replica) const fn trouble(&self) -> Option<Trouble> {
         match self.standing {
             Standing::Sound => None,
             Standing::Outdated(_) | Standing::Dispensable => Some(Trouble::DiskOutdated),
@@ -108,7 +108,7 @@ impl Witness {
         }
     }
 
-    pub(super) const fn note_mark(&mut self, mark: Mark) {
+    pub(in crate::replica) const fn note_mark(&mut self, mark: Mark) {
         self.standing = match mark {
             Mark::Outdated => Standing::Outdated(None),
             Mark::Forked => Standing::Forked,
@@ -120,12 +120,12 @@ impl Witness {
     }
 
     /// Whether this server must stop, and return with a new disk ID.
-    pub(super) fn must_renounce(&self) -> bool {
+    pub(in crate::replica) fn must_renounce(&self) -> bool {
         self.standing == Standing::Dispensable
     }
 
     /// Handles the proof that `leader` has another history, by its entry at `position`.
-    pub(super) fn handle_fork(&mut self, shared: &mut Shared, leader: NodeId, position: LogPosition) {
+    pub(in crate::replica) fn handle_fork(&mut self, shared: &mut Shared, leader: NodeId, position: LogPosition) {
         if self.standing != Standing::Forked {
             self.note_mark(Mark::Forked);
             self.due_mark = Some(Mark::Forked);
@@ -148,7 +148,12 @@ impl Witness {
 
     // --- links ---------------------------------------------------------------------------------------------------
 
-    pub(super) fn handle_announced(&mut self, shared: &mut Shared, from: PeerIdentity, announced: &Announcement) {
+    pub(in crate::replica) fn handle_announced(
+        &mut self,
+        shared: &mut Shared,
+        from: PeerIdentity,
+        announced: &Announcement,
+    ) {
         if self.disks.len() >= MAX_DISKS {
             self.disks.retain(|(id, disk), _| shared.configuration().is_some_and(|members| members.has(*id, *disk)));
         }
@@ -160,7 +165,7 @@ impl Witness {
     }
 
     /// Follows the announcement of the same handshake.
-    pub(super) fn handle_reached(&mut self, process: PeerIdentity) {
+    pub(in crate::replica) fn handle_reached(&mut self, process: PeerIdentity) {
         self.handle_link_down(process.id);
 
         let witnessed = self.disks.entry((process.id, process.disk)).or_default();
@@ -169,14 +174,14 @@ impl Witness {
         witnessed.is_reported = false;
     }
 
-    pub(super) fn handle_link_down(&mut self, peer: NodeId) {
+    pub(in crate::replica) fn handle_link_down(&mut self, peer: NodeId) {
         for (_, witnessed) in self.disks.iter_mut().filter(|((id, _), _)| *id == peer) {
             witnessed.linked = None;
         }
     }
 
     /// A process that has to wait dials many times per second.
-    pub(super) fn may_look_for_original(&mut self, now: Instant, of: PeerIdentity) -> bool {
+    pub(in crate::replica) fn may_look_for_original(&mut self, now: Instant, of: PeerIdentity) -> bool {
         let Some(witnessed) = self.disks.get_mut(&(of.id, of.disk)) else { return false };
 
         let is_due = now >= witnessed.look_at;
@@ -187,7 +192,7 @@ impl Witness {
     }
 
     /// Handles the answer of server `peer` to a question that was asked after `rival` had dialled.
-    pub(super) fn handle_original(&mut self, peer: NodeId, answer: Option<Announcement>, rival: u64) {
+    pub(in crate::replica) fn handle_original(&mut self, peer: NodeId, answer: Option<Announcement>, rival: u64) {
         let Some(process) = answer.and_then(|announced| announced.process) else { return };
 
         for ((id, _), witnessed) in &mut self.disks {
@@ -200,7 +205,12 @@ impl Witness {
     // --- what others have promised -------------------------------------------------------------------------------
 
     /// Whether the protocol may handle a message.
-    pub(super) fn admits(&mut self, shared: &Shared, from: PeerIdentity, Message { term, body }: &Message) -> bool {
+    pub(in crate::replica) fn admits(
+        &mut self,
+        shared: &Shared,
+        from: PeerIdentity,
+        Message { term, body }: &Message,
+    ) -> bool {
         if self.is_silent() {
             if matches!(body, Body::Heartbeat { .. }) && shared.formed.is_some() {
                 self.handle_heartbeat(shared, *term);
@@ -215,7 +225,12 @@ impl Witness {
     }
 
     /// Notes the term, the vote and the entries that a message names, which are durable at its sender (rule 1).
-    pub(super) fn note_message(&mut self, shared: &mut Shared, from: PeerIdentity, Message { term, body }: &Message) {
+    pub(in crate::replica) fn note_message(
+        &mut self,
+        shared: &mut Shared,
+        from: PeerIdentity,
+        Message { term, body }: &Message,
+    ) {
         let Some(witnessed) = self.disks.get_mut(&(from.id, from.disk)) else { return };
         if witnessed.seems_outdated(from, body) && !std::mem::replace(&mut witnessed.is_reported, true) {
             shared.events.push(NodeEvent::PeerOutdated { peer: from.id });
@@ -246,7 +261,7 @@ impl Witness {
     }
 
     /// Notes what is committed of the entries that this leader's followers have acknowledged. Others may be truncated.
-    pub(super) fn note_commits(&mut self, shared: &Shared) {
+    pub(in crate::replica) fn note_commits(&mut self, shared: &Shared) {
         let Some(raft) = shared.raft() else { return };
 
         for witnessed in self.disks.values_mut() {
@@ -260,14 +275,14 @@ impl Witness {
         }
     }
 
-    pub(super) fn note_stored(&mut self, from: PeerIdentity, stored: (u64, u64)) {
+    pub(in crate::replica) fn note_stored(&mut self, from: PeerIdentity, stored: (u64, u64)) {
         if let Some(witnessed) = self.disks.get_mut(&(from.id, from.disk)) {
             witnessed.note_stored(stored);
         }
     }
 
     /// Followers hear nothing else from each other, and one of them may be the only witness that is left.
-    pub(super) fn tick(&mut self, shared: &mut Shared) {
+    pub(in crate::replica) fn tick(&mut self, shared: &mut Shared) {
         let Some(raft) = shared.raft().filter(|_| shared.now >= self.testify_at) else { return };
         self.testify_at = shared.now.after(TESTIFY_INTERVAL);
 
@@ -280,7 +295,13 @@ impl Witness {
 
     // --- what this disk has promised -----------------------------------------------------------------------------
 
-    pub(super) fn compare(&mut self, shared: &mut Shared, witness: NodeId, disk: DiskId, promises: Promises) {
+    pub(in crate::replica) fn compare(
+        &mut self,
+        shared: &mut Shared,
+        witness: NodeId,
+        disk: DiskId,
+        promises: Promises,
+    ) {
         if disk != shared.config.disk || self.is_silent() {
             return;
         }

@@ -9,12 +9,12 @@ use std::time::Duration;
 use raft_core::{Entry, Instant, Log, LogIndex, LogPosition, NodeId};
 use raft_storage::{Disk, LogReader, OpenError};
 
-use super::Replica;
 use super::log_copy::MAX_COPY_READS;
-use super::shared::{Formed, Shared};
 use crate::disk::data_dir::UNAPPLIED_TAILS;
 use crate::machine::StateMachine;
 use crate::observe::event::NodeEvent;
+use crate::replica::Replica;
+use crate::replica::shared::{Formed, Shared};
 
 /// The usual size of a read.
 const READ_BYTES: usize = 1 << 20;
@@ -111,7 +111,7 @@ impl LogRead {
 
 /// The reads in progress, and the entries that were read for the state machine.
 #[derive(Debug, Default)]
-pub(super) struct Evicted {
+pub(in crate::replica) struct Evicted {
     readers: BTreeMap<Reader, ReaderState>,
     /// Reads that the driver has not taken yet.
     requested: Vec<LogRead>,
@@ -128,19 +128,23 @@ enum ReaderState {
 
 impl Evicted {
     /// The entries from the next one to apply on, as far as they are at hand. Later ones may not be committed.
-    pub(super) fn to_apply<'a>(&'a self, log: &'a Log, applied: LogIndex) -> impl Iterator<Item = &'a Entry> {
+    pub(in crate::replica) fn to_apply<'a>(
+        &'a self,
+        log: &'a Log,
+        applied: LogIndex,
+    ) -> impl Iterator<Item = &'a Entry> {
         let next = self.next_to_read(applied);
         let in_memory = log.entry(next).map(|_| log.range(next, log.last_index()));
         self.unapplied.iter().chain(in_memory.into_iter().flatten())
     }
 
     /// The first of these.
-    pub(super) fn next_to_apply<'a>(&'a self, log: &'a Log, applied: LogIndex) -> Option<&'a Entry> {
+    pub(in crate::replica) fn next_to_apply<'a>(&'a self, log: &'a Log, applied: LogIndex) -> Option<&'a Entry> {
         self.unapplied.front().or_else(|| log.entry(applied.next()))
     }
 
     /// Drops the entries that were read up to `applied`.
-    pub(super) fn note_applied(&mut self, applied: LogIndex) {
+    pub(in crate::replica) fn note_applied(&mut self, applied: LogIndex) {
         while let Some(entry) = self.unapplied.pop_front_if(|entry| entry.position.index <= applied) {
             self.unapplied_bytes -= entry.size_bytes();
         }
@@ -151,7 +155,7 @@ impl Evicted {
     }
 
     /// Reads the entries from `first` to `last` for a server that has asked for those before `position`.
-    pub(super) fn read_for_repair(
+    pub(in crate::replica) fn read_for_repair(
         &mut self,
         to: NodeId,
         position: LogPosition,
@@ -165,7 +169,7 @@ impl Evicted {
     }
 
     /// Reads the first of these entries for a copy, unless there are too many of those. Its client asks again in any case.
-    pub(super) fn read_for_copy(&mut self, first: LogIndex, terms: Vec<(LogPosition, LogIndex)>) {
+    pub(in crate::replica) fn read_for_copy(&mut self, first: LogIndex, terms: Vec<(LogPosition, LogIndex)>) {
         let reader = Reader::Copy(first);
         let copies = self.readers.keys().filter(|reader| matches!(reader, Reader::Copy(_))).count();
         if copies < MAX_COPY_READS && !self.readers.contains_key(&reader) {
@@ -174,7 +178,7 @@ impl Evicted {
     }
 
     /// When a failed read is repeated.
-    pub(super) fn wakeup(&self) -> Option<Instant> {
+    pub(in crate::replica) fn wakeup(&self) -> Option<Instant> {
         let retry_at =
             |state: &ReaderState| if let ReaderState::Failed { retry_at } = state { Some(*retry_at) } else { None };
         self.readers.values().filter_map(retry_at).min()
@@ -228,7 +232,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     /// Handles the result of a read of the log.
-    pub(super) fn handle_log_read_done(&mut self, done: LogReadDone) {
+    pub(in crate::replica) fn handle_log_read_done(&mut self, done: LogReadDone) {
         let now = self.shared.now;
         let LogReadDone { reader, first, entries } = done;
         let has_failed =

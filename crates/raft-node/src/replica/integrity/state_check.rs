@@ -23,16 +23,16 @@ use std::time::Duration;
 
 use raft_core::{Configuration, Instant, LogIndex, NodeId, PeerIdentity};
 
-use super::shared::Shared;
 use crate::messages::peer::PeerMessage;
 use crate::observe::event::NodeEvent;
+use crate::replica::shared::Shared;
 
 /// The time that a comparison has before one that was brought forward replaces it.
 const HURRIED_INTERVAL: Duration = Duration::from_secs(1);
 
 /// This server's view of the comparison.
 #[derive(Debug)]
-pub(super) struct StateCheck {
+pub(in crate::replica) struct StateCheck {
     /// When this server, if it leads, names the next index.
     compare_at: Instant,
     /// When that was last due.
@@ -56,17 +56,17 @@ struct Round {
 
 /// What the versions of a typed machine mean for a comparison.
 #[derive(Debug, Default)]
-pub(super) struct Versions {
+pub(in crate::replica) struct Versions {
     /// The members whose hashes cannot be compared with this server's.
-    pub(super) others: BTreeSet<NodeId>,
+    pub(in crate::replica) others: BTreeSet<NodeId>,
     /// Whether the cluster is below the level of this server's version.
-    pub(super) is_upgrade: bool,
-    pub(super) is_typed: bool,
+    pub(in crate::replica) is_upgrade: bool,
+    pub(in crate::replica) is_typed: bool,
 }
 
 /// The result of a hash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Finding {
+pub(in crate::replica) enum Finding {
     /// No result yet.
     Pending,
     /// A majority of the voters has another state than this server at this index.
@@ -76,7 +76,7 @@ pub(super) enum Finding {
 }
 
 impl StateCheck {
-    pub(super) fn new(now: Instant, interval: Duration) -> Self {
+    pub(in crate::replica) fn new(now: Instant, interval: Duration) -> Self {
         Self {
             compare_at: now.after(interval),
             compared_at: now,
@@ -88,32 +88,32 @@ impl StateCheck {
     }
 
     /// When [`StateCheck::tick`] is next due.
-    pub(super) const fn wakeup(&self) -> Instant {
+    pub(in crate::replica) const fn wakeup(&self) -> Instant {
         self.compare_at
     }
 
     /// Brings the next comparison forward.
-    pub(super) fn hurry(&mut self) {
+    pub(in crate::replica) fn hurry(&mut self) {
         self.compare_at = self.compare_at.min(self.compared_at.after(HURRIED_INTERVAL)).max(self.rested_at);
     }
 
-    pub(super) fn rest_until(&mut self, time: Instant) {
+    pub(in crate::replica) fn rest_until(&mut self, time: Instant) {
         self.rested_at = time;
         self.compare_at = self.compare_at.max(time);
     }
 
     /// Whether this server's state differs from another of its version, and no majority has confirmed it.
-    pub(super) const fn is_disputed(&self) -> bool {
+    pub(in crate::replica) const fn is_disputed(&self) -> bool {
         self.is_disputed
     }
 
     /// Whether the last comparison missed this member, or found its state to differ.
-    pub(super) fn has_missed(&self, id: NodeId) -> bool {
+    pub(in crate::replica) fn has_missed(&self, id: NodeId) -> bool {
         self.missed.contains(&id)
     }
 
     /// Returns whether it is time to compare the states.
-    pub(super) fn tick(&mut self, shared: &Shared) -> bool {
+    pub(in crate::replica) fn tick(&mut self, shared: &Shared) -> bool {
         if shared.now < self.compare_at {
             return false;
         }
@@ -122,22 +122,22 @@ impl StateCheck {
         shared.is_leader() && !shared.is_quarantined
     }
 
-    pub(super) fn begin_round(&mut self, shared: &mut Shared, index: LogIndex, versions: Versions) {
+    pub(in crate::replica) fn begin_round(&mut self, shared: &mut Shared, index: LogIndex, versions: Versions) {
         self.conclude(shared);
         self.round = Some(Round { index, hashes: BTreeMap::new(), versions });
     }
 
     /// Whether a state at `index` is the one to compare.
-    pub(super) fn compares_at(&self, index: LogIndex) -> bool {
+    pub(in crate::replica) fn compares_at(&self, index: LogIndex) -> bool {
         self.round.as_ref().is_some_and(|round| round.index == index)
     }
 
-    pub(super) fn compared_index(&self) -> Option<LogIndex> {
+    pub(in crate::replica) fn compared_index(&self) -> Option<LogIndex> {
         self.round.as_ref().map(|round| round.index)
     }
 
     /// Sends the hash of this server's state to the other members.
-    pub(super) fn send_hash(&mut self, shared: &mut Shared, hash: u128) -> Finding {
+    pub(in crate::replica) fn send_hash(&mut self, shared: &mut Shared, hash: u128) -> Finding {
         let (own, index) = (shared.id(), shared.applied);
         shared.counters.states_compared += 1;
 
@@ -154,7 +154,7 @@ impl StateCheck {
         self.round.as_ref().is_some_and(|round| !round.versions.others.contains(&id))
     }
 
-    pub(super) fn handle_state_hash(
+    pub(in crate::replica) fn handle_state_hash(
         &mut self,
         shared: &mut Shared,
         from: PeerIdentity,
@@ -199,7 +199,7 @@ impl StateCheck {
     }
 
     /// Drops the current round: this server's state is wrong or being replaced, so its hash means nothing.
-    pub(super) fn abandon_round(&mut self) {
+    pub(in crate::replica) fn abandon_round(&mut self) {
         self.round = None;
         self.is_disputed = false;
     }

@@ -2,8 +2,8 @@
 
 use raft_core::{NodeId, Reason, RoleName, Term};
 
-use super::shared::Shared;
 use crate::messages::peer::PeerMessage;
+use crate::replica::shared::Shared;
 
 /// The last change of leader.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -15,19 +15,19 @@ pub struct LeaderChange {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct LeaderChanges {
+pub(in crate::replica) struct LeaderChanges {
     last: Option<LeaderChange>,
     /// The reason of the last election here, until its winner is known.
     election_reason: Option<Reason>,
 }
 
 impl LeaderChanges {
-    pub(super) const fn last(&self) -> Option<&LeaderChange> {
+    pub(in crate::replica) const fn last(&self) -> Option<&LeaderChange> {
         self.last.as_ref()
     }
 
     /// Handles a change of this server's role.
-    pub(super) fn handle_role(&mut self, shared: &mut Shared, term: Term, to: RoleName, reason: Reason) {
+    pub(in crate::replica) fn handle_role(&mut self, shared: &mut Shared, term: Term, to: RoleName, reason: Reason) {
         let is_why = match to {
             RoleName::PreCandidate => !matches!(reason, Reason::NoOutcome),
             RoleName::Candidate => {
@@ -51,7 +51,7 @@ impl LeaderChanges {
     }
 
     /// Handles the new leader's reason for its election, which no other server knows better.
-    pub(super) fn handle_elected(&mut self, shared: &Shared, term: Term, reason: String) {
+    pub(in crate::replica) fn handle_elected(&mut self, shared: &Shared, term: Term, reason: String) {
         let is_newer = self.last.as_ref().is_none_or(|change| change.term <= term);
         if shared.formed.is_some() && is_newer && term <= Term::MAX_ACCEPTED {
             self.last = Some(LeaderChange { term, reason });
@@ -60,7 +60,7 @@ impl LeaderChanges {
 
     /// Handles the leader of `term` becoming known. It may have been known before a loss of contact: then the leader
     /// has not changed.
-    pub(super) fn handle_leader_known(&mut self, term: Term, leader: NodeId) {
+    pub(in crate::replica) fn handle_leader_known(&mut self, term: Term, leader: NodeId) {
         let reason = self.election_reason.take();
         if self.last.as_ref().is_none_or(|change| change.term < term) {
             let reason = reason.map_or_else(

@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 
 use raft_core::{Handicap, Instant, LogIndex, Member, MemberRole, NodeId, Raft, Term};
 
-use super::shared::Shared;
 use crate::observe::event::NodeEvent;
+use crate::replica::shared::Shared;
 
 /// The priority of a server that is given none, and of one whose version has none.
 const DEFAULT_PRIORITY: u8 = 1;
@@ -19,9 +19,9 @@ const STEADY_TIMEOUTS: u32 = 10;
 const MAX_DOUBLINGS: u32 = 3;
 
 #[derive(Debug, Default)]
-pub(super) struct Priorities {
+pub(in crate::replica) struct Priorities {
     /// That of this server, if it is given one.
-    pub(super) own: Option<u8>,
+    pub(in crate::replica) own: Option<u8>,
     /// The leadership in which `fit_since` was observed.
     term: Term,
     check_at: Instant,
@@ -35,7 +35,7 @@ pub(super) struct Priorities {
 
 impl Priorities {
     /// Begins a transfer if one is due. `is_sound` returns whether nothing is known against a member as the leader.
-    pub(super) fn tick(
+    pub(in crate::replica) fn tick(
         &mut self,
         shared: &mut Shared,
         is_sound: impl Fn(NodeId) -> bool,

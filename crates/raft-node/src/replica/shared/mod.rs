@@ -4,6 +4,11 @@
 //! concern any of them: its results wait as [`Consequence`]s until the topic is done, then `Replica::settle` handles
 //! them.
 
+pub(super) mod cluster_clock;
+pub(super) mod hold;
+pub(super) mod lag;
+pub(super) mod pending;
+
 use std::collections::VecDeque;
 
 use bytes::Bytes;
@@ -12,11 +17,11 @@ use raft_core::{
     MemberChange, NodeId, PeerIdentity, ProposalId, ProposalRefusal, Raft, ReadId, RoleName, Snapshot, Term,
 };
 
+use self::cluster_clock::ClusterClock;
+use self::hold::{Delayed, Holds};
+use self::lag::Lag;
+use self::pending::RequestId;
 use super::ReplicaConfig;
-use super::cluster_clock::ClusterClock;
-use super::hold::{Delayed, Holds};
-use super::lag::Lag;
-use super::pending::RequestId;
 use crate::disk::jobs::{DiskJob, MachineJob};
 use crate::messages::answer::{Answer, Failure, Leadership};
 use crate::messages::peer::PeerMessage;

@@ -5,15 +5,15 @@ use std::time::Duration;
 
 use raft_core::{LogIndex, Payload, Raft};
 
-use super::{LevelBlockedReason, Replica};
 use crate::machine::StateMachine;
+use crate::replica::{LevelBlockedReason, Replica};
 
 /// For so long, in cluster time, commands wait for a founder that has met the coordinator and not yet the leader.
 const MEETING_TIME: Duration = Duration::from_secs(2);
 
 impl<M: StateMachine, W> Replica<M, W> {
     /// Raises the level of a new cluster, if this server leads one. Returns whether commands must still wait for that.
-    pub(super) fn raise_first_level(&mut self) -> bool {
+    pub(in crate::replica) fn raise_first_level(&mut self) -> bool {
         let may_rise = self.feature_level() < self.supported_feature_levels().supported;
         let has_commands = self.requests.commands.admission.has_commands();
         if M::may_return_to_first_release() || !may_rise || !has_commands || !self.leads_new_cluster() {

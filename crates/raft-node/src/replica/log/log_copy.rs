@@ -8,15 +8,15 @@ use std::collections::{BTreeMap, VecDeque};
 use raft_core::{ClusterTime, Entry, LogIndex, LogPosition, Raft, Term};
 use raft_storage::Retention;
 
-use super::Replica;
-use super::shared::Shared;
 use crate::disk::jobs::DiskJob;
 use crate::machine::StateMachine;
+use crate::replica::Replica;
+use crate::replica::shared::Shared;
 
 /// An answer ends with the entry that makes it this large.
 const MAX_ANSWER_BYTES: usize = 2 << 20;
 /// How many reads of the disk may be in progress, and how many results may wait for their readers.
-pub(super) const MAX_COPY_READS: usize = 4;
+pub(in crate::replica) const MAX_COPY_READS: usize = 4;
 /// Entries of earlier terms than so many count as gone.
 const MAX_TERMS: usize = 4_096;
 
@@ -41,7 +41,7 @@ pub enum LogCopy {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct LogCopies {
+pub(in crate::replica) struct LogCopies {
     retention: Retention,
     kept_bytes: u64,
     /// Where each term begins among the applied entries that have been in this server's log.
@@ -51,13 +51,13 @@ pub(super) struct LogCopies {
 }
 
 impl LogCopies {
-    pub(super) fn new(shared: &Shared) -> Self {
+    pub(in crate::replica) fn new(shared: &Shared) -> Self {
         let starts = shared.raft().into_iter().flat_map(|raft| raft.log().terms()).map(|(first, _)| first);
         let applied = starts.filter(|first| first.index <= shared.applied).take(MAX_TERMS);
         Self { term_starts: applied.map(|first| (first.index, first.term)).collect(), ..Self::default() }
     }
 
-    pub(super) fn note_applied(&mut self, position: LogPosition) {
+    pub(in crate::replica) fn note_applied(&mut self, position: LogPosition) {
         if self.term_starts.last_key_value().is_none_or(|(_, term)| *term != position.term) {
             self.term_starts.insert(position.index, position.term);
         }
@@ -67,11 +67,11 @@ impl LogCopies {
     }
 
     /// Handles a leader's snapshot, which stands for entries that this server may never have had.
-    pub(super) fn handle_restored(&mut self) {
+    pub(in crate::replica) fn handle_restored(&mut self) {
         self.term_starts.clear();
     }
 
-    pub(super) fn handle_read(&mut self, first: LogIndex, entries: Vec<Entry>) {
+    pub(in crate::replica) fn handle_read(&mut self, first: LogIndex, entries: Vec<Entry>) {
         if self.results.len() == MAX_COPY_READS {
             self.results.pop_front();
         }
@@ -79,14 +79,14 @@ impl LogCopies {
     }
 
     /// Gives up the compacted segments until a snapshot succeeds, since they may take the space that it needs.
-    pub(super) fn handle_no_snapshot(&self, shared: &mut Shared) {
+    pub(in crate::replica) fn handle_no_snapshot(&self, shared: &mut Shared) {
         if let Some(raft) = shared.raft().filter(|_| self.kept_bytes > 0) {
             self.retention.set(0);
             shared.disk_jobs.push(DiskJob::Compact { through: raft.log().base().index });
         }
     }
 
-    pub(super) fn handle_snapshot(&self) {
+    pub(in crate::replica) fn handle_snapshot(&self) {
         self.retention.set(self.kept_bytes);
     }
 
@@ -111,7 +111,7 @@ impl LogCopies {
 
 impl<M: StateMachine, W> Replica<M, W> {
     /// Keeps `size_bytes` of compacted log on the disk. To be called at the start.
-    pub(super) fn keep_log(&mut self, retention: Retention, size_bytes: u64) {
+    pub(in crate::replica) fn keep_log(&mut self, retention: Retention, size_bytes: u64) {
         retention.set(size_bytes);
         self.log_copies.retention = retention;
         self.log_copies.kept_bytes = size_bytes;

@@ -8,13 +8,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 use raft_core::{Instant, NodeId};
 
-use super::pending::RequestId;
-use super::shared::Shared;
 use crate::messages::answer::Answer;
 use crate::messages::extension::Extension;
+use crate::replica::shared::Shared;
+use crate::replica::shared::pending::RequestId;
 
 #[derive(Debug, Default)]
-pub(super) struct Vetting {
+pub(in crate::replica) struct Vetting {
     questions: BTreeMap<u64, Question>,
 }
 
@@ -30,7 +30,13 @@ struct Question {
 
 impl Vetting {
     /// Asks the members with an `earlier` version. The answer to `request` is the first one's objection, or empty.
-    pub(super) fn ask(&mut self, shared: &mut Shared, request: RequestId, command: Bytes, earlier: &BTreeSet<NodeId>) {
+    pub(in crate::replica) fn ask(
+        &mut self,
+        shared: &mut Shared,
+        request: RequestId,
+        command: Bytes,
+        earlier: &BTreeSet<NodeId>,
+    ) {
         // A late answer for an earlier process must not fit.
         let id = request.to_number() ^ shared.config.protocol.seed;
         let now = shared.now;
@@ -42,13 +48,19 @@ impl Vetting {
         }
     }
 
-    pub(super) fn handle_answer(&mut self, shared: &mut Shared, id: u64, objection: Option<String>) {
+    pub(in crate::replica) fn handle_answer(&mut self, shared: &mut Shared, id: u64, objection: Option<String>) {
         if let Some(Question { request, .. }) = self.questions.remove(&id) {
             shared.answer(request, Answer::Applied(objection.unwrap_or_default().into()));
         }
     }
 
-    pub(super) fn handle_lost(&mut self, shared: &mut Shared, id: u64, to: NodeId, earlier: &BTreeSet<NodeId>) {
+    pub(in crate::replica) fn handle_lost(
+        &mut self,
+        shared: &mut Shared,
+        id: u64,
+        to: NodeId,
+        earlier: &BTreeSet<NodeId>,
+    ) {
         let Some(question) = self.questions.get_mut(&id) else { return };
 
         question.asked.remove(&to);
@@ -57,7 +69,7 @@ impl Vetting {
         }
     }
 
-    pub(super) fn tick(
+    pub(in crate::replica) fn tick(
         &mut self,
         shared: &mut Shared,
         earlier: &BTreeSet<NodeId>,

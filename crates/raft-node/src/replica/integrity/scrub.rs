@@ -10,16 +10,16 @@ use std::time::Duration;
 use raft_core::{Instant, LogIndex, LogPosition};
 use raft_storage::{Corruption, FileCheck, ScrubOutcome};
 
-use super::shared::Shared;
 use crate::disk::jobs::DiskJob;
 use crate::observe::event::NodeEvent;
+use crate::replica::shared::Shared;
 
 /// The maximum read rate.
 const BYTES_PER_SECOND: u64 = 4 << 20;
 
 /// The progress of scrubbing.
 #[derive(Debug)]
-pub(super) struct Scrubbing {
+pub(in crate::replica) struct Scrubbing {
     /// When the next piece is read; `None` while one is being read.
     next_at: Option<Instant>,
     /// The latest snapshot is corrupt, and a new one is being taken.
@@ -31,7 +31,7 @@ pub(super) struct Scrubbing {
 }
 
 impl Scrubbing {
-    pub(super) fn new(now: Instant, interval: Duration) -> Self {
+    pub(in crate::replica) fn new(now: Instant, interval: Duration) -> Self {
         Self {
             next_at: Some(now.after(interval)),
             needs_snapshot: false,
@@ -40,22 +40,22 @@ impl Scrubbing {
         }
     }
 
-    pub(super) const fn wakeup(&self) -> Option<Instant> {
+    pub(in crate::replica) const fn wakeup(&self) -> Option<Instant> {
         self.next_at
     }
 
     /// Whether to read the next piece now. Its result goes to [`Scrubbing::handle_outcome`].
-    pub(super) fn is_due(&mut self, now: Instant) -> bool {
+    pub(in crate::replica) fn is_due(&mut self, now: Instant) -> bool {
         self.next_at.take_if(|at| now >= *at).is_some()
     }
 
     /// Continues at once, as another server could not use what this one has read from its disk.
-    pub(super) fn continue_now(&mut self, now: Instant) {
+    pub(in crate::replica) fn continue_now(&mut self, now: Instant) {
         self.next_at = self.next_at.map(|_| now);
     }
 
     /// Handles the result of a piece. Returns whether a new snapshot is needed to replace the latest.
-    pub(super) fn handle_outcome(&mut self, shared: &mut Shared, outcome: ScrubOutcome) -> bool {
+    pub(in crate::replica) fn handle_outcome(&mut self, shared: &mut Shared, outcome: ScrubOutcome) -> bool {
         let mut pause = shared.config.scrub_interval;
         let mut is_snapshot_corrupt = false;
         match outcome {
@@ -75,7 +75,7 @@ impl Scrubbing {
     }
 
     /// Handles a check of the directory. Returns whether a new snapshot is needed to replace the latest.
-    pub(super) fn handle_file_check(&mut self, shared: &mut Shared, check: FileCheck) -> bool {
+    pub(in crate::replica) fn handle_file_check(&mut self, shared: &mut Shared, check: FileCheck) -> bool {
         let event = match &check {
             FileCheck::Inconclusive => return false,
             FileCheck::Intact => NodeEvent::FilesIntact,
@@ -97,22 +97,22 @@ impl Scrubbing {
     }
 
     /// Handles a new and valid snapshot.
-    pub(super) const fn handle_snapshot(&mut self) {
+    pub(in crate::replica) const fn handle_snapshot(&mut self) {
         self.needs_snapshot = false;
     }
 
-    pub(super) fn handle_corrupt_log(&mut self, shared: &mut Shared, damage: Corruption) {
+    pub(in crate::replica) fn handle_corrupt_log(&mut self, shared: &mut Shared, damage: Corruption) {
         if !std::mem::replace(&mut self.is_log_corrupt, true) {
             shared.events.push(NodeEvent::DamageFound { damage });
         }
     }
 
-    pub(super) const fn is_log_corrupt(&self) -> bool {
+    pub(in crate::replica) const fn is_log_corrupt(&self) -> bool {
         self.is_log_corrupt
     }
 
     /// Rewrites a corrupt log if that is possible now. Returns the index of the snapshot that it waits for, if it does.
-    pub(super) fn replace_corrupt_log(&mut self, shared: &mut Shared) -> Option<LogIndex> {
+    pub(in crate::replica) fn replace_corrupt_log(&mut self, shared: &mut Shared) -> Option<LogIndex> {
         // While the snapshot is corrupt, the old log is the only copy on disk of what it held.
         let raft = shared.raft().filter(|_| self.is_log_corrupt && !self.needs_snapshot)?;
         let (log, base) = (raft.log(), raft.snapshot().map_or(LogPosition::ORIGIN, |snapshot| snapshot.last));

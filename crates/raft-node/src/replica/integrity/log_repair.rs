@@ -24,9 +24,9 @@ use std::time::Duration;
 
 use raft_core::{Body, Entry, Input, Instant, LogIndex, LogPosition, Message, NodeId, Payload, Raft, VoteDecision};
 
-use super::evicted::Evicted;
-use super::shared::Shared;
 use crate::messages::peer::{MAX_HEADER_BYTES, PeerMessage};
+use crate::replica::log::evicted::Evicted;
+use crate::replica::shared::Shared;
 
 /// How often a server asks for preceding entries, or for the commit index.
 const ASK_INTERVAL: Duration = Duration::from_millis(200);
@@ -46,7 +46,7 @@ const MEMBER_HEADER_BYTES: usize = 600;
 
 /// The progress of a repair.
 #[derive(Debug, Default)]
-pub(super) struct LogRepair {
+pub(in crate::replica) struct LogRepair {
     /// Fragments of this server's earlier log that are readable behind the corruption.
     salvaged: Vec<Vec<Entry>>,
     /// Consecutive entries up to the floor, or up to that of another server if this one misses entries before it. Grows
@@ -58,7 +58,7 @@ pub(super) struct LogRepair {
 }
 
 impl LogRepair {
-    pub(super) fn new(salvaged: Vec<Vec<Entry>>, floor: Option<LogPosition>) -> Self {
+    pub(in crate::replica) fn new(salvaged: Vec<Vec<Entry>>, floor: Option<LogPosition>) -> Self {
         let ends_there = |entries: &&Vec<Entry>| entries.iter().any(|entry| Some(entry.position) == floor);
         let mut fragment = salvaged.iter().find(ends_there).cloned().unwrap_or_default();
         let end = fragment.iter().position(|entry| Some(entry.position) == floor).map_or(0, |place| place + 1);
@@ -67,17 +67,17 @@ impl LogRepair {
     }
 
     /// The first entry of the fragment that ends at the floor.
-    pub(super) fn rest(&self) -> Option<LogPosition> {
+    pub(in crate::replica) fn rest(&self) -> Option<LogPosition> {
         self.fragment.first().map(|first| first.position)
     }
 
     /// When [`LogRepair::tick`] is next due.
-    pub(super) fn wakeup(&self, shared: &Shared) -> Option<Instant> {
+    pub(in crate::replica) fn wakeup(&self, shared: &Shared) -> Option<Instant> {
         (is_recovering(shared) || !self.fragment.is_empty()).then_some(self.ask_at)
     }
 
     /// Asks for missing entries at regular intervals.
-    pub(super) fn tick(&mut self, shared: &mut Shared) {
+    pub(in crate::replica) fn tick(&mut self, shared: &mut Shared) {
         if self.wakeup(shared).is_none_or(|at| shared.now < at) {
             return;
         }
@@ -100,13 +100,13 @@ impl LogRepair {
     }
 
     /// Ends the repair: the log is whole, and the salvaged entries are not needed any more.
-    pub(super) fn finish(&mut self) {
+    pub(in crate::replica) fn finish(&mut self) {
         *self = Self::default();
     }
 
     /// The entry at the floor, to be sent with the conditional vote in `message`, which may keep the candidate from
     /// leading. The candidate asks for the preceding entries, and only once, however often it receives this.
-    pub(super) fn entry_at_floor(&self, shared: &Shared, message: &Message) -> Option<PeerMessage> {
+    pub(in crate::replica) fn entry_at_floor(&self, shared: &Shared, message: &Message) -> Option<PeerMessage> {
         let Body::PreVoteReply { verdict: VoteDecision::Reserved(_), .. } = message.body else {
             return None;
         };
@@ -124,7 +124,7 @@ impl LogRepair {
     }
 
     /// Sends a server the entries that precede `position`.
-    pub(super) fn send_preceding_entries(
+    pub(in crate::replica) fn send_preceding_entries(
         &self,
         shared: &mut Shared,
         evicted: &mut Evicted,
@@ -142,7 +142,7 @@ impl LogRepair {
     }
 
     /// The same, once the evicted ones are read.
-    pub(super) fn send_with_evicted(
+    pub(in crate::replica) fn send_with_evicted(
         &self,
         shared: &mut Shared,
         to: NodeId,
@@ -176,7 +176,7 @@ impl LogRepair {
     }
 
     /// Handles entries that are consecutive in another server's log, or an earlier state of it.
-    pub(super) fn handle_preceding_entries(&mut self, shared: &mut Shared, entries: &[Entry]) {
+    pub(in crate::replica) fn handle_preceding_entries(&mut self, shared: &mut Shared, entries: &[Entry]) {
         let follows = |pair: &[Entry]| {
             let [one, next] = pair else { return false };
             one.position.index.next() == next.position.index && one.position.term <= next.position.term
@@ -209,7 +209,7 @@ const fn first_to_send(position: LogPosition) -> LogIndex {
 }
 
 /// Whether this server misses entries that it may have acknowledged.
-pub(super) fn is_recovering(shared: &Shared) -> bool {
+pub(in crate::replica) fn is_recovering(shared: &Shared) -> bool {
     shared.raft().is_some_and(Raft::is_recovering)
 }
 

@@ -11,9 +11,9 @@ use std::time::Duration;
 
 use raft_core::{Handicap, Input, Instant, NodeId};
 
-use super::shared::{Formed, Shared};
 use crate::messages::state_report::StateReport;
 use crate::observe::event::NodeEvent;
+use crate::replica::shared::{Formed, Shared};
 
 /// A state counts as behind from this lag on, or from the minimum election timeout if that is longer. The times below
 /// are multiples of that.
@@ -30,7 +30,7 @@ const MAX_LOAN: Duration = Duration::from_secs(30);
 const TRANSFER_PAUSE: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Default)]
-pub(super) struct Succession {
+pub(in crate::replica) struct Succession {
     /// The last report of each member, and when it arrived.
     reports: BTreeMap<NodeId, (StateReport, Instant)>,
     report_at: Instant,
@@ -39,7 +39,7 @@ pub(super) struct Succession {
 
 impl Succession {
     /// When this server has to report its state.
-    pub(super) fn wakeup(&self, shared: &Shared) -> Option<Instant> {
+    pub(in crate::replica) fn wakeup(&self, shared: &Shared) -> Option<Instant> {
         if !shared.is_state_usable() {
             return Some(self.report_at);
         }
@@ -48,7 +48,7 @@ impl Succession {
         Some(behind_at.max(self.report_at))
     }
 
-    pub(super) fn report_if_due(&mut self, shared: &mut Shared) {
+    pub(in crate::replica) fn report_if_due(&mut self, shared: &mut Shared) {
         if self.wakeup(shared).is_none_or(|at| shared.now < at) {
             return;
         }
@@ -59,13 +59,13 @@ impl Succession {
         self.report_at = shared.now.after(reported_lag(shared) / 2);
     }
 
-    pub(super) fn handle_report(&mut self, shared: &Shared, from: NodeId, report: StateReport) {
+    pub(in crate::replica) fn handle_report(&mut self, shared: &Shared, from: NodeId, report: StateReport) {
         self.reports.insert(from, (report, shared.now));
         self.reports.retain(|id, _| shared.configuration().is_some_and(|members| members.member(*id).is_some()));
     }
 
     /// Passes the handicap of each follower to the protocol.
-    pub(super) fn rank_followers(&self, shared: &mut Shared, is_disk_full: impl Fn(NodeId) -> bool) {
+    pub(in crate::replica) fn rank_followers(&self, shared: &mut Shared, is_disk_full: impl Fn(NodeId) -> bool) {
         let valid_from = shared.now.before(reported_lag(shared) * VALID_FOR);
         let Some(Formed { raft, .. }) = &mut shared.formed else { return };
 
@@ -79,7 +79,11 @@ impl Succession {
 
     /// Transfers the leadership if this leader cannot answer, and another member can. `sends_reports` is false for a
     /// member of an earlier release, whose silence proves nothing.
-    pub(super) fn transfer_if_due(&mut self, shared: &mut Shared, sends_reports: impl Fn(&Shared, NodeId) -> bool) {
+    pub(in crate::replica) fn transfer_if_due(
+        &mut self,
+        shared: &mut Shared,
+        sends_reports: impl Fn(&Shared, NodeId) -> bool,
+    ) {
         let lag = shared.apply_lag.at(shared.now);
         let can_answer = shared.is_state_usable() && lag < reported_lag(shared) * TRANSFER_AT;
         let is_excused = shared.lent_since.is_some_and(|since| shared.now.since(since) < MAX_LOAN);

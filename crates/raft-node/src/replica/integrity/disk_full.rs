@@ -12,10 +12,10 @@ use std::time::Duration;
 
 use raft_core::{Configuration, Handicap, Input, Instant, NodeId, Raft};
 
-use super::shared::Shared;
 use crate::messages::answer::Failure;
 use crate::messages::peer::PeerMessage;
 use crate::observe::event::NodeEvent;
+use crate::replica::shared::Shared;
 
 /// How often a full disk is announced.
 const ANNOUNCE_INTERVAL: Duration = Duration::from_secs(1);
@@ -30,7 +30,7 @@ const LEAD_WITHOUT_SNAPSHOT_FOR: Duration = Duration::from_secs(600);
 
 /// What is known of the disks' space.
 #[derive(Debug, Default)]
-pub(super) struct DiskFull {
+pub(in crate::replica) struct DiskFull {
     is_full: bool,
     announce_at: Instant,
     /// No transfer for lack of space before this time.
@@ -43,33 +43,33 @@ pub(super) struct DiskFull {
 
 impl DiskFull {
     /// Whether this server's disk is full.
-    pub(super) const fn is_full(&self) -> bool {
+    pub(in crate::replica) const fn is_full(&self) -> bool {
         self.is_full
     }
 
     /// When [`DiskFull::tick`] is next due.
-    pub(super) fn wakeup(&self) -> Option<Instant> {
+    pub(in crate::replica) fn wakeup(&self) -> Option<Instant> {
         self.is_full.then_some(self.announce_at)
     }
 
-    pub(super) fn tick(&mut self, shared: &mut Shared) {
+    pub(in crate::replica) fn tick(&mut self, shared: &mut Shared) {
         if self.wakeup().is_some_and(|at| shared.now >= at) {
             self.announce_disk_full(shared);
         }
     }
 
-    pub(super) fn handle_full(&mut self, shared: &mut Shared) {
+    pub(in crate::replica) fn handle_full(&mut self, shared: &mut Shared) {
         self.is_full = true;
         shared.events.push(NodeEvent::DiskFull);
         self.announce_disk_full(shared);
     }
 
-    pub(super) fn handle_has_space(&mut self, shared: &mut Shared) {
+    pub(in crate::replica) fn handle_has_space(&mut self, shared: &mut Shared) {
         self.is_full = false;
         shared.events.push(NodeEvent::DiskHasSpace);
     }
 
-    pub(super) fn handle_peer_full(&mut self, now: Instant, peer: NodeId) {
+    pub(in crate::replica) fn handle_peer_full(&mut self, now: Instant, peer: NodeId) {
         self.full_peers.insert(peer, now.after(ANNOUNCEMENT_VALID_FOR));
     }
 
@@ -90,7 +90,7 @@ impl DiskFull {
 
     /// Handles a failed snapshot. A leader transfers its leadership to the next server by node ID. If that one cannot
     /// take a snapshot either, it does the same, so the leadership reaches one that can, if there is any.
-    pub(super) fn handle_no_snapshot(&mut self, shared: &mut Shared) {
+    pub(in crate::replica) fn handle_no_snapshot(&mut self, shared: &mut Shared) {
         let leads = shared.is_leader() && !shared.is_transferring() && !shared.is_stopping;
         if !leads || shared.now < self.lead_without_snapshot_until {
             return;
@@ -108,17 +108,17 @@ impl DiskFull {
     }
 
     /// Why this server, as leader, rejects commands, if it does.
-    pub(super) fn refusal(&self, shared: &Shared) -> Option<Failure> {
+    pub(in crate::replica) fn refusal(&self, shared: &Shared) -> Option<Failure> {
         self.is_out_of_space(shared).then_some(Failure::NoSpace)
     }
 
     /// Whether the disk of this leader is full, or those of too many followers to commit a command.
-    pub(super) fn is_out_of_space(&self, shared: &Shared) -> bool {
+    pub(in crate::replica) fn is_out_of_space(&self, shared: &Shared) -> bool {
         let lacks_majority = || !has_majority(shared, 1 + self.count_with_space(shared.now, &other_voters(shared)));
         self.is_full || (!self.full_peers.is_empty() && lacks_majority())
     }
 
-    pub(super) fn is_peer_full(&self, now: Instant, peer: NodeId) -> bool {
+    pub(in crate::replica) fn is_peer_full(&self, now: Instant, peer: NodeId) -> bool {
         self.full_peers.get(&peer).is_some_and(|until| now < *until)
     }
 

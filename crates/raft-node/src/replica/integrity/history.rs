@@ -9,18 +9,18 @@
 use raft_core::{Body, Entry, Log, LogIndex, LogPosition, Message, Raft};
 use raft_storage::Notices;
 
-use super::shared::Shared;
+use crate::replica::shared::Shared;
 
 #[derive(Debug, Default)]
-pub(super) struct History {
+pub(in crate::replica) struct History {
     /// This server has known its log to be committed up to here, perhaps before its start.
     committed: LogIndex,
-    pub(super) notices: Notices,
+    pub(in crate::replica) notices: Notices,
 }
 
 impl History {
     /// Takes what the storage has recorded. A record whose entry the log lacks says nothing about this log.
-    pub(super) fn restore(shared: &Shared, notices: Notices) -> Self {
+    pub(in crate::replica) fn restore(shared: &Shared, notices: Notices) -> Self {
         let recorded = notices.committed();
         let is_in_log = shared.raft().is_some_and(|raft| raft.log().position(recorded.index) == Some(recorded));
 
@@ -28,7 +28,7 @@ impl History {
     }
 
     /// Has the storage record the last committed entry that is on the disk.
-    pub(super) fn note_commits(&mut self, shared: &Shared) {
+    pub(in crate::replica) fn note_commits(&mut self, shared: &Shared) {
         let Some(raft) = shared.raft() else { return };
         let index = raft.commit_index().min(raft.durable_index());
 
@@ -43,7 +43,11 @@ impl History {
     }
 
     /// Returns a position at which a message shows that its sender leads with another history.
-    pub(super) fn contradiction(&self, raft: &Raft, Message { term, body }: &Message) -> Option<LogPosition> {
+    pub(in crate::replica) fn contradiction(
+        &self,
+        raft: &Raft,
+        Message { term, body }: &Message,
+    ) -> Option<LogPosition> {
         // A deposed leader may lack committed entries.
         if *term < raft.term() {
             return None;

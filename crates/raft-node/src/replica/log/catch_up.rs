@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use raft_core::{Instant, LogIndex, LogPosition, NodeId, Raft, Term};
 
-use super::lag::Lag;
-use super::shared::Shared;
 use crate::observe::event::{CatchUp, NodeEvent};
+use crate::replica::shared::Shared;
+use crate::replica::shared::lag::Lag;
 
 /// How often a leader looks at its followers. One that lacks what was committed at the last look is behind.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -19,7 +19,7 @@ const LOG_INTERVAL: Duration = Duration::from_secs(3);
 const STALLED_AFTER: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Default)]
-pub(super) struct CatchUps {
+pub(in crate::replica) struct CatchUps {
     check_at: Instant,
     /// The commit index at the last check.
     target: LogIndex,
@@ -36,7 +36,7 @@ pub(super) struct CatchUps {
     /// While entries wait to be committed here: the commit index, and since when it has not advanced.
     waiting: Option<(LogIndex, Instant)>,
     /// How long the leader's entries take to be committed here.
-    pub(super) commit_lag: Lag,
+    pub(in crate::replica) commit_lag: Lag,
 }
 
 /// The times of a transfer.
@@ -63,7 +63,7 @@ impl Transfer {
 
 impl CatchUps {
     /// Observes the protocol. To be called before it handles its timer, at which a blocked leader steps down.
-    pub(super) fn tick(&mut self, shared: &mut Shared) {
+    pub(in crate::replica) fn tick(&mut self, shared: &mut Shared) {
         let Some(raft) = shared.raft() else { return };
         let mut events = self.observe_blocked(raft);
         self.observe_commits(shared.now, raft);
@@ -108,7 +108,7 @@ impl CatchUps {
     }
 
     /// The followers of this leader that are behind.
-    pub(super) fn list(&self, shared: &Shared) -> Vec<CatchUp> {
+    pub(in crate::replica) fn list(&self, shared: &Shared) -> Vec<CatchUp> {
         let Some(raft) = shared.raft() else { return Vec::new() };
         let describe = |(id, matched)| Some(self.describe(shared.now, raft, id, matched, *self.behind.get(&id)?));
         raft.matched().into_iter().filter_map(describe).collect()
@@ -127,19 +127,25 @@ impl CatchUps {
     // --- snapshots -----------------------------------------------------------------------------------------------
 
     /// Notes the size of this server's latest snapshot.
-    pub(super) const fn note_snapshot_size(&mut self, size_bytes: u64) {
+    pub(in crate::replica) const fn note_snapshot_size(&mut self, size_bytes: u64) {
         self.latest_size_bytes = size_bytes;
     }
 
     /// Notes a chunk for a follower. A transfer starts with the latest snapshot, and may outlast it.
-    pub(super) fn note_sending(&mut self, to: NodeId, last: LogPosition) {
+    pub(in crate::replica) fn note_sending(&mut self, to: NodeId, last: LogPosition) {
         if self.sent.get(&to).is_none_or(|(sent, _)| *sent != last) {
             self.sent.insert(to, (last, self.latest_size_bytes));
         }
     }
 
     /// Notes a chunk of the leader's snapshot that ends at `end`.
-    pub(super) fn note_receiving(&mut self, shared: &mut Shared, last: LogPosition, end: u64, is_done: bool) {
+    pub(in crate::replica) fn note_receiving(
+        &mut self,
+        shared: &mut Shared,
+        last: LogPosition,
+        end: u64,
+        is_done: bool,
+    ) {
         let known = self.incoming.take().filter(|(known, _)| *known == last);
         let mut transfer = known.map_or(Transfer::new(shared.now), |(_, transfer)| transfer);
         if is_done {
@@ -154,7 +160,7 @@ impl CatchUps {
     // --- commits -------------------------------------------------------------------------------------------------
 
     /// Notes that the leader of `term` has entries up to `index`, which may never arrive here.
-    pub(super) fn note_leader_log(&mut self, term: Term, index: LogIndex) {
+    pub(in crate::replica) fn note_leader_log(&mut self, term: Term, index: LogIndex) {
         self.leader_log = self.leader_log.max((term, index));
     }
 
@@ -173,7 +179,7 @@ impl CatchUps {
     }
 
     /// For how long entries have waited without any commit, if that is too long.
-    pub(super) fn commit_stall(&self, shared: &Shared) -> Option<Duration> {
+    pub(in crate::replica) fn commit_stall(&self, shared: &Shared) -> Option<Duration> {
         let (commit, since) = self.waiting?;
         let waited = shared.now.since(since);
         let is_too_long = waited >= STALLED_AFTER.max(shared.config.protocol.election_timeout_max);

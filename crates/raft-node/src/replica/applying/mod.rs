@@ -1,0 +1,5 @@
+//! From committed entries to the state machine.
+
+pub(super) mod durable;
+pub(super) mod loans;
+mod state_machine;
