@@ -117,7 +117,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     fn refusal_to_read(&self) -> Option<Failure> {
-        let is_in_doubt = self.is_quarantined() || self.state_check.is_disputed() || self.witness.is_silent();
+        let is_in_doubt = self.is_quarantined() || self.state_check.is_disputed() || self.disk_promises.is_silent();
         if is_in_doubt { Some(Failure::NoLeader) } else { self.requests.refusal(&self.shared) }
     }
 
@@ -155,7 +155,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     ) -> Option<RequestId> {
         // A silent server may still take itself for the leader. Its own state stays readable, as it may be the only copy.
         let is_rescue = matches!(kind, Kind::Read | Kind::StateCopy);
-        if self.is_contested() || (self.witness.is_silent() && !is_rescue) {
+        if self.is_contested() || (self.disk_promises.is_silent() && !is_rescue) {
             self.reply(requester, Answer::Failed(Failure::NoLeader));
             return None;
         }

@@ -105,7 +105,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     fn send(&mut self, to: NodeId, message: Message) {
-        if self.witness.is_silent() {
+        if self.disk_promises.is_silent() {
             return;
         }
 

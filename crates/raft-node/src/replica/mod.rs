@@ -42,12 +42,12 @@ use self::formation::{Contest, Forming};
 use self::health::Health;
 pub use self::inputs::{Completion, PeerEvent, Request};
 use self::integrity::disk_full::DiskFull;
+use self::integrity::disk_promises::DiskPromises;
+pub(crate) use self::integrity::disk_promises::PeerDisk;
 use self::integrity::history::History;
 use self::integrity::log_repair::LogRepair;
 use self::integrity::scrub::Scrubbing;
 use self::integrity::state_check::StateCheck;
-use self::integrity::witness::Witness;
-pub(crate) use self::integrity::witness::Witnessed;
 pub use self::leadership::leader_changes::LeaderChange;
 use self::leadership::leader_changes::LeaderChanges;
 use self::leadership::priority::Priorities;
@@ -151,7 +151,7 @@ pub struct Replica<M: StateMachine, W> {
     priorities: Priorities,
     succession: Succession,
     health: Health,
-    pub(crate) witness: Witness,
+    pub(crate) disk_promises: DiskPromises,
     history: History,
     /// Tells the storage which disks this server's votes are for.
     voted_disks: Option<VotedDisks>,
@@ -237,7 +237,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
 
         self.membership.tick(&mut self.shared);
-        self.witness.tick(&mut self.shared);
+        self.disk_promises.tick(&mut self.shared);
 
         // Another leader would wait for the old disk all over again.
         let may_move = !self.membership.is_about_to_replace_a_disk(now);
@@ -309,7 +309,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         let commit = self.shared.raft().map_or(LogIndex(0), Raft::commit_index);
         self.shared.apply_lag.observe(now, self.shared.applied, commit);
 
-        self.witness.note_commits(&self.shared);
+        self.disk_promises.note_commits(&self.shared);
         self.history.note_commits(&self.shared);
         self.membership.log_state(&mut self.shared);
         self.answer_requests();

@@ -25,7 +25,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             PeerEvent::SendFailed { to, message, why } => self.handle_lost_message(to, &message, why),
 
             PeerEvent::Announced { from, announced } => {
-                self.witness.handle_announced(&mut self.shared, from, &announced);
+                self.disk_promises.handle_announced(&mut self.shared, from, &announced);
                 self.membership.note_announced(&mut self.shared, from, announced);
             }
             PeerEvent::Reached(process) => self.handle_reached(process),
@@ -41,7 +41,7 @@ impl<M: StateMachine, W> Replica<M, W> {
                     self.requests.fail_forwarded(&mut self.shared, peer);
                     self.shared.step(Input::Unreachable { peer });
                 } else {
-                    self.witness.handle_link_down(peer);
+                    self.disk_promises.handle_link_down(peer);
                 }
             }
             PeerEvent::Gone { peer } => {
@@ -61,12 +61,12 @@ impl<M: StateMachine, W> Replica<M, W> {
                 None => self.contest.handle_claim(&mut self.shared, claim),
             },
             PeerEvent::Rival { from, process } => {
-                if self.witness.may_look_for_original(self.shared.now, from) {
+                if self.disk_promises.may_look_for_original(self.shared.now, from) {
                     self.membership.look_for_original(&self.shared, from.id, process);
                 }
             }
             PeerEvent::Inquired { inquiry, answer, announced } => match inquiry.rival {
-                Some(rival) => self.witness.handle_original(inquiry.id, announced, rival),
+                Some(rival) => self.disk_promises.handle_original(inquiry.id, announced, rival),
                 None => self.membership.handle_inquired(&mut self.shared, inquiry, answer.as_ref(), announced),
             },
             PeerEvent::Found { id, address, cluster } => self.handle_found(id, address, cluster),
@@ -150,17 +150,17 @@ impl<M: StateMachine, W> Replica<M, W> {
     fn handle_raft_message(&mut self, from: PeerIdentity, message: Message) {
         let contradiction = self.shared.raft().and_then(|raft| self.history.contradiction(raft, &message));
         if let Some(position) = contradiction.filter(|_| self.shared.is_member(from)) {
-            self.witness.handle_fork(&mut self.shared, from.id, position);
+            self.disk_promises.handle_fork(&mut self.shared, from.id, position);
         }
 
-        if !self.witness.admits(&self.shared, from, &message) {
+        if !self.disk_promises.admits(&self.shared, from, &message) {
             return;
         }
         if let Body::AppendEntries { commit, .. } = message.body {
             self.catch_ups.note_leader_log(message.term, commit);
         }
 
-        self.witness.note_message(&mut self.shared, from, &message);
+        self.disk_promises.note_message(&mut self.shared, from, &message);
         let PeerIdentity { id, disk, incarnation } = from;
         self.shared.step(Input::Message { from: id, disk, incarnation, message });
     }
@@ -186,8 +186,8 @@ impl<M: StateMachine, W> Replica<M, W> {
             Extension::Vetted { id, objection } => self.vetting.handle_answer(shared, id, objection),
 
             Extension::Testimony { stored, to_disk, promises } => {
-                self.witness.note_stored(sender, stored);
-                self.witness.compare(shared, from, DiskId(to_disk), promises);
+                self.disk_promises.note_stored(sender, stored);
+                self.disk_promises.compare(shared, from, DiskId(to_disk), promises);
             }
 
             Extension::NextPart { id, offset } => self.large_replies.send_part(shared, (from, id), offset),
@@ -241,7 +241,7 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     fn handle_reached(&mut self, process: PeerIdentity) {
         self.membership.note_link(process);
-        self.witness.handle_reached(process);
+        self.disk_promises.handle_reached(process);
 
         if let Some(Formed { raft, .. }) = &mut self.shared.formed {
             raft.note_link(process);

@@ -7,11 +7,11 @@ use super::applying::loans::Loans;
 use super::formation::{Contest, Forming};
 use super::health::Health;
 use super::integrity::disk_full::DiskFull;
+use super::integrity::disk_promises::DiskPromises;
 use super::integrity::history::History;
 use super::integrity::log_repair::LogRepair;
 use super::integrity::scrub::Scrubbing;
 use super::integrity::state_check::StateCheck;
-use super::integrity::witness::Witness;
 use super::leadership::leader_changes::LeaderChanges;
 use super::leadership::priority::Priorities;
 use super::leadership::succession::Succession;
@@ -102,7 +102,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             priorities: Priorities::default(),
             succession: Succession::default(),
             health: Health::default(),
-            witness: Witness::default(),
+            disk_promises: DiskPromises::default(),
             history: History::default(),
             voted_disks: None,
             apply_budget: APPLY_BUDGET,
@@ -155,7 +155,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
 
         if let Some(mark) = storage.mark() {
-            self.witness.note_mark(mark);
+            self.disk_promises.note_mark(mark);
         }
         if !storage.has_space() {
             self.handle_disk_done(DiskCompletion::Full, None);

@@ -94,7 +94,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     pub(crate) fn must_renounce_disk(&self) -> bool {
-        self.witness.must_renounce()
+        self.disk_promises.must_renounce()
     }
 
     /// The folders in its data directory that hold what it has given up.

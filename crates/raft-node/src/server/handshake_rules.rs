@@ -12,7 +12,7 @@ use raft_net::{Announcement, HandshakeRefusal, Hello, LinkKind, PROTOCOL_VERSION
 use crate::machine::StateMachine;
 use crate::machine::feature_levels::FeatureLevels;
 use crate::messages::peer::LINK_VERSION;
-use crate::replica::{Claim, PeerEvent, PeerIdentity, Replica, Witnessed};
+use crate::replica::{Claim, PeerDisk, PeerEvent, PeerIdentity, Replica};
 
 /// What a node shows in handshakes, and checks them against.
 #[derive(Clone, Debug)]
@@ -22,7 +22,7 @@ pub struct HandshakeView {
     incarnation: Incarnation,
     process: u64,
     /// What it knows of the disks of its peers.
-    witnessed: Vec<((NodeId, DiskId), Witnessed)>,
+    peer_disks: Vec<((NodeId, DiskId), PeerDisk)>,
     /// The address advertised to clients.
     client_address: String,
     cluster: Option<ClusterId>,
@@ -98,7 +98,7 @@ impl HandshakeView {
             disk,
             incarnation: replica.incarnation(),
             process: replica.process_number(),
-            witnessed: Vec::new(),
+            peer_disks: Vec::new(),
             client_address,
             cluster: None,
             listed: replica.status().members.iter().map(|member| member.id).collect(),
@@ -139,8 +139,8 @@ impl HandshakeView {
         self.invited.clear();
         self.invited.extend(replica.membership.awaited_servers());
 
-        self.witnessed.clear();
-        self.witnessed.extend(replica.witness.disks());
+        self.peer_disks.clear();
+        self.peer_disks.extend(replica.disk_promises.disks());
     }
 
     pub(crate) const fn disk(&self) -> DiskId {
@@ -278,12 +278,12 @@ impl HandshakeView {
         announced: &Announcement,
         events: &mut Vec<PeerEvent>,
     ) -> Result<(), HandshakeRefusal> {
-        let witnessed = self.witnessed(from.id, from.disk);
-        let Some((linked, process)) = witnessed.linked.zip(announced.process) else { return Ok(()) };
+        let peer_disk = self.peer_disk(from.id, from.disk);
+        let Some((linked, process)) = peer_disk.linked.zip(announced.process) else { return Ok(()) };
 
         if linked == process {
             Ok(())
-        } else if witnessed.clone == Some(process) {
+        } else if peer_disk.clone == Some(process) {
             Err(HandshakeRefusal::RunsTwice { id: from.id.as_u64() })
         } else {
             events.push(PeerEvent::Rival { from, process });
@@ -397,20 +397,20 @@ impl HandshakeView {
     fn announcement_about(&self, member: NodeId) -> Announcement {
         let mut announcement = self.announcement().with_to_disk(self.disk_of(member));
         if let Some(disk) = announcement.to_disk {
-            announcement.promises = self.witnessed(member, DiskId(disk)).promises;
+            announcement.promises = self.peer_disk(member, DiskId(disk)).promises;
         }
         announcement
     }
 
-    fn witnessed(&self, id: NodeId, disk: DiskId) -> Witnessed {
-        let found = self.witnessed.iter().find(|(key, _)| *key == (id, disk));
-        found.map(|(_, witnessed)| *witnessed).unwrap_or_default()
+    fn peer_disk(&self, id: NodeId, disk: DiskId) -> PeerDisk {
+        let found = self.peer_disks.iter().find(|(key, _)| *key == (id, disk));
+        found.map(|(_, peer_disk)| *peer_disk).unwrap_or_default()
     }
 
     /// Whether this node's control link is up, and reaches this process.
     pub(crate) fn is_linked_to(&self, process: PeerIdentity) -> bool {
-        let witnessed = self.witnessed(process.id, process.disk);
-        witnessed.linked.is_some() && witnessed.reached == Some(process)
+        let peer_disk = self.peer_disk(process.id, process.disk);
+        peer_disk.linked.is_some() && peer_disk.reached == Some(process)
     }
 
     fn disk_of(&self, member: NodeId) -> Option<u128> {
@@ -459,7 +459,7 @@ mod tests {
             disk: DiskId(0xA),
             incarnation: Incarnation(1),
             process: 5,
-            witnessed: Vec::new(),
+            peer_disks: Vec::new(),
             client_address: "h1:1".to_owned(),
             cluster: Some(ClusterId(7)),
             listed: Vec::new(),

@@ -145,7 +145,7 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
         let mut work = self.make_batches(now);
         work.inquiries = self.replica.membership.take_inquiries();
         work.machine_jobs = self.replica.take_machine_jobs();
-        work.mark = self.replica.witness.take_due_mark();
+        work.mark = self.replica.disk_promises.take_due_mark();
 
         if work.is_empty() {
             self.settle(now);

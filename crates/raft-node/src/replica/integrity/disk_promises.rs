@@ -30,8 +30,8 @@ const TESTIFY_INTERVAL: Duration = Duration::from_secs(1);
 const MAX_DISKS: usize = 256;
 
 #[derive(Debug, Default)]
-pub(crate) struct Witness {
-    disks: BTreeMap<(NodeId, DiskId), Witnessed>,
+pub(crate) struct DiskPromises {
+    disks: BTreeMap<(NodeId, DiskId), PeerDisk>,
     standing: Standing,
     /// What the driver has not been asked to put on the disk yet.
     due_mark: Option<Mark>,
@@ -40,7 +40,7 @@ pub(crate) struct Witness {
 
 /// What this server knows of a peer's disk.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Witnessed {
+pub(crate) struct PeerDisk {
     pub(crate) promises: Promises,
     /// The process that the control link reaches, while it is up.
     pub(crate) linked: Option<u64>,
@@ -60,7 +60,7 @@ pub(crate) struct Witnessed {
     is_reported: bool,
 }
 
-impl Witnessed {
+impl PeerDisk {
     fn note_stored(&mut self, stored: (u64, u64)) {
         if stored > self.promises.stored {
             self.promises.stored = stored;
@@ -90,9 +90,9 @@ enum Standing {
     Forked,
 }
 
-impl Witness {
-    pub(crate) fn disks(&self) -> impl Iterator<Item = ((NodeId, DiskId), Witnessed)> {
-        self.disks.iter().map(|(disk, witnessed)| (*disk, *witnessed))
+impl DiskPromises {
+    pub(crate) fn disks(&self) -> impl Iterator<Item = ((NodeId, DiskId), PeerDisk)> {
+        self.disks.iter().map(|(disk, peer_disk)| (*disk, *peer_disk))
     }
 
     /// Whether this server takes no part in the protocol.
@@ -168,25 +168,25 @@ impl Witness {
     pub(in crate::replica) fn handle_reached(&mut self, process: PeerIdentity) {
         self.handle_link_down(process.id);
 
-        let witnessed = self.disks.entry((process.id, process.disk)).or_default();
-        witnessed.linked = witnessed.announced;
-        witnessed.reached = Some(process);
-        witnessed.is_reported = false;
+        let peer_disk = self.disks.entry((process.id, process.disk)).or_default();
+        peer_disk.linked = peer_disk.announced;
+        peer_disk.reached = Some(process);
+        peer_disk.is_reported = false;
     }
 
     pub(in crate::replica) fn handle_link_down(&mut self, peer: NodeId) {
-        for (_, witnessed) in self.disks.iter_mut().filter(|((id, _), _)| *id == peer) {
-            witnessed.linked = None;
+        for (_, peer_disk) in self.disks.iter_mut().filter(|((id, _), _)| *id == peer) {
+            peer_disk.linked = None;
         }
     }
 
     /// A process that has to wait dials many times per second.
     pub(in crate::replica) fn may_look_for_original(&mut self, now: Instant, of: PeerIdentity) -> bool {
-        let Some(witnessed) = self.disks.get_mut(&(of.id, of.disk)) else { return false };
+        let Some(peer_disk) = self.disks.get_mut(&(of.id, of.disk)) else { return false };
 
-        let is_due = now >= witnessed.look_at;
+        let is_due = now >= peer_disk.look_at;
         if is_due {
-            witnessed.look_at = now.after(TESTIFY_INTERVAL);
+            peer_disk.look_at = now.after(TESTIFY_INTERVAL);
         }
         is_due
     }
@@ -195,9 +195,9 @@ impl Witness {
     pub(in crate::replica) fn handle_original(&mut self, peer: NodeId, answer: Option<Announcement>, rival: u64) {
         let Some(process) = answer.and_then(|announced| announced.process) else { return };
 
-        for ((id, _), witnessed) in &mut self.disks {
-            if *id == peer && witnessed.linked == Some(process) && process != rival {
-                witnessed.clone = Some(rival);
+        for ((id, _), peer_disk) in &mut self.disks {
+            if *id == peer && peer_disk.linked == Some(process) && process != rival {
+                peer_disk.clone = Some(rival);
             }
         }
     }
@@ -220,7 +220,7 @@ impl Witness {
 
         // A process that gets no replies sends nothing but pre-votes. If it is a copy, its incarnation would silence the
         // original (rule 3).
-        let is_unreached = |witnessed: &Witnessed| witnessed.announced.is_some() && witnessed.reached != Some(from);
+        let is_unreached = |peer_disk: &PeerDisk| peer_disk.announced.is_some() && peer_disk.reached != Some(from);
         !matches!(body, Body::PreVote { .. }) || !self.disks.get(&(from.id, from.disk)).is_some_and(is_unreached)
     }
 
@@ -231,12 +231,12 @@ impl Witness {
         from: PeerIdentity,
         Message { term, body }: &Message,
     ) {
-        let Some(witnessed) = self.disks.get_mut(&(from.id, from.disk)) else { return };
-        if witnessed.seems_outdated(from, body) && !std::mem::replace(&mut witnessed.is_reported, true) {
+        let Some(peer_disk) = self.disks.get_mut(&(from.id, from.disk)) else { return };
+        if peer_disk.seems_outdated(from, body) && !std::mem::replace(&mut peer_disk.is_reported, true) {
             shared.events.push(NodeEvent::PeerOutdated { peer: from.id });
         }
 
-        let Witnessed { promises, acknowledged, .. } = witnessed;
+        let PeerDisk { promises, acknowledged, .. } = peer_disk;
         if from.incarnation.0 < promises.incarnation {
             return;
         }
@@ -264,31 +264,31 @@ impl Witness {
     pub(in crate::replica) fn note_commits(&mut self, shared: &Shared) {
         let Some(raft) = shared.raft() else { return };
 
-        for witnessed in self.disks.values_mut() {
-            let Some((term, index)) = witnessed.acknowledged else { continue };
+        for peer_disk in self.disks.values_mut() {
+            let Some((term, index)) = peer_disk.acknowledged else { continue };
             if term == raft.term() && shared.is_leader() {
-                witnessed.note_stored(committed_up_to(raft, index));
+                peer_disk.note_stored(committed_up_to(raft, index));
             }
             if term != raft.term() || index <= raft.commit_index() {
-                witnessed.acknowledged = None;
+                peer_disk.acknowledged = None;
             }
         }
     }
 
     pub(in crate::replica) fn note_stored(&mut self, from: PeerIdentity, stored: (u64, u64)) {
-        if let Some(witnessed) = self.disks.get_mut(&(from.id, from.disk)) {
-            witnessed.note_stored(stored);
+        if let Some(peer_disk) = self.disks.get_mut(&(from.id, from.disk)) {
+            peer_disk.note_stored(stored);
         }
     }
 
-    /// Followers hear nothing else from each other, and one of them may be the only witness that is left.
+    /// Followers hear nothing else from each other, and one of them may be the only one left that knows.
     pub(in crate::replica) fn tick(&mut self, shared: &mut Shared) {
         let Some(raft) = shared.raft().filter(|_| shared.now >= self.testify_at) else { return };
         self.testify_at = shared.now.after(TESTIFY_INTERVAL);
 
         let stored = committed_up_to(raft, raft.durable_index());
-        for (&(id, disk), witnessed) in self.disks.iter().filter(|(_, witnessed)| witnessed.linked.is_some()) {
-            let testimony = Extension::Testimony { stored, to_disk: disk.0, promises: witnessed.promises };
+        for (&(id, disk), peer_disk) in self.disks.iter().filter(|(_, peer_disk)| peer_disk.linked.is_some()) {
+            let testimony = Extension::Testimony { stored, to_disk: disk.0, promises: peer_disk.promises };
             shared.send(id, testimony.to_message());
         }
     }
@@ -298,7 +298,7 @@ impl Witness {
     pub(in crate::replica) fn compare(
         &mut self,
         shared: &mut Shared,
-        witness: NodeId,
+        peer: NodeId,
         disk: DiskId,
         promises: Promises,
     ) {
@@ -309,7 +309,7 @@ impl Witness {
         if let Some(evidence) = forgotten(shared, promises) {
             self.note_mark(Mark::Outdated);
             self.due_mark = Some(Mark::Outdated);
-            shared.events.push(NodeEvent::DiskOutdated { witness, evidence });
+            shared.events.push(NodeEvent::DiskOutdated { witness: peer, evidence });
         }
     }
 }
