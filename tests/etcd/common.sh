@@ -1,5 +1,5 @@
 # Sourced by every script here: a cluster on loopback, installs, assertions, and removal of it all on exit.
-# The settings (SERVER, RAFTD, XTASK, PROGRAMS, PORTS, KEEP) are described in README.md.
+# The settings (SERVER, LOGIN, RAFTD, XTASK, PROGRAMS, PORTS, KEEP) are described in README.md.
 # shellcheck shell=bash
 set -euo pipefail
 
@@ -8,7 +8,8 @@ SERVER=${SERVER:-raftd}
 RAFTD=$(realpath -m "${RAFTD:-$HERE/../../target/debug/raftd}")
 XTASK=$(realpath -m "${XTASK:-$HERE/../../target/debug/xtask}")
 PROGRAMS=$(realpath -m "${PROGRAMS:-$HERE/../../target/etcd-programs}")
-export SERVER RAFTD XTASK PROGRAMS no_proxy=127.0.0.1${no_proxy:+,$no_proxy}
+LOGIN=${LOGIN:-}
+export SERVER LOGIN RAFTD XTASK PROGRAMS no_proxy=127.0.0.1${no_proxy:+,$no_proxy}
 
 WORK=$(mktemp -d)
 FAILURES=0
@@ -140,7 +141,7 @@ declare -A NODES=()
 declare -A FLAGS=()
 
 # post NODE PATH JSON: a request to the JSON API.
-post() { curl --silent --show-error --fail-with-body --max-time 10 --data "$3" "http://${NODES[$1]}/v3/$2"; }
+post() { curl --silent --show-error --fail-with-body --max-time 10 --header "Authorization: ${TOKEN:-}" --data "$3" "http://${NODES[$1]}/v3/$2"; }
 
 # start_cluster SIZE: returns when each node serves linearizable reads.
 start_cluster() {
@@ -163,6 +164,22 @@ start_cluster() {
     # shellcheck disable=SC2034
     ENDPOINTS=$(commas "${NODES[@]}")
     wait_for "the cluster to serve" all_serve
+}
+
+# Turns users on, if LOGIN is set. That is the name and the password of a user who may use all keys, and is not root.
+require_login() {
+    [[ -n $LOGIN ]] || return 0
+    local name
+    for name in root "$LOGIN"; do
+        wait_for "the user $name" post node1 auth/user/add "{\"name\": \"$name\", \"password\": \"$name\"}"
+        # raftd has the role root from the beginning.
+        post node1 auth/role/add "{\"name\": \"$name\"}" &> /dev/null || [[ $name == root ]]
+        post node1 auth/user/grant "{\"user\": \"$name\", \"role\": \"$name\"}" > /dev/null
+    done
+    post node1 auth/role/grant "{\"name\": \"$LOGIN\", \"perm\": {\"permType\": 2, \"key\": \"AA==\", \"range_end\": \"AA==\"}}" > /dev/null
+    post node1 auth/enable '{}' > /dev/null
+    expect "a request without a login is refused" "*user name is empty*" post node1 kv/range '{"key": "AA=="}'
+    TOKEN=$(post node1 auth/authenticate '{"name": "root", "password": "root"}' | jq -r .token)
 }
 
 # shellcheck disable=SC2086 # The flags are several words.

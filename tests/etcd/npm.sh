@@ -8,13 +8,37 @@ from_npm etcd3@1.1.2 keyv@5.5.3 @keyv/etcd@2.1.1
 start_cluster 3
 export NODE_PATH=$INSTALLED/node_modules
 
-timeout 60 node - "$ENDPOINTS" << 'JS' || FAILURES=$((FAILURES + 1))
+timeout 60 node - "${NODES[node1]}" << 'JS' || FAILURES=$((FAILURES + 1))
+const assert = require('node:assert/strict');
+const { Keyv } = require('keyv');
+const { KeyvEtcd } = require('@keyv/etcd');
+
+(async () => {
+  const keyv = new Keyv(new KeyvEtcd(`etcd://${process.argv[2]}`));
+  keyv.on('error', error => { console.error(error); process.exit(1); });
+  await keyv.set('a', { n: 1 });
+  await keyv.set('b', 'text');
+  assert.deepEqual(await keyv.get(['a', 'b', 'absent']), [{ n: 1 }, 'text', undefined]);
+  assert.equal(await keyv.delete('a'), true);
+  assert.equal(await keyv.delete('a'), false);
+  await keyv.clear();
+  assert.equal(await keyv.get('b'), undefined);
+  console.log('ok: @keyv/etcd');
+  process.exit(0);
+})();
+process.exitCode = 1;
+JS
+
+# Keyv cannot log in.
+require_login
+timeout 60 node - "$ENDPOINTS" << 'JS'
 const assert = require('node:assert/strict');
 const { on, once } = require('node:events');
 const { Etcd3, EtcdLockFailedError } = require('etcd3');
 
 (async () => {
-  const client = new Etcd3({ hosts: process.argv[2].split(',') });
+  const { LOGIN } = process.env;
+  const client = new Etcd3({ hosts: process.argv[2].split(','), auth: LOGIN ? { username: LOGIN, password: LOGIN } : undefined });
   const watcher = await client.watch().prefix('k/').withPreviousKV().create();
   const puts = on(watcher, 'put'), deleted = once(watcher, 'delete');
   await client.put('k/a').value('1');
@@ -54,25 +78,4 @@ const { Etcd3, EtcdLockFailedError } = require('etcd3');
   process.exit(0);
 })();
 process.exitCode = 1; // If nothing is left to wait for before the end.
-JS
-
-timeout 60 node - "${NODES[node1]}" << 'JS'
-const assert = require('node:assert/strict');
-const { Keyv } = require('keyv');
-const { KeyvEtcd } = require('@keyv/etcd');
-
-(async () => {
-  const keyv = new Keyv(new KeyvEtcd(`etcd://${process.argv[2]}`));
-  keyv.on('error', error => { console.error(error); process.exit(1); });
-  await keyv.set('a', { n: 1 });
-  await keyv.set('b', 'text');
-  assert.deepEqual(await keyv.get(['a', 'b', 'absent']), [{ n: 1 }, 'text', undefined]);
-  assert.equal(await keyv.delete('a'), true);
-  assert.equal(await keyv.delete('a'), false);
-  await keyv.clear();
-  assert.equal(await keyv.get('b'), undefined);
-  console.log('ok: @keyv/etcd');
-  process.exit(0);
-})();
-process.exitCode = 1;
 JS

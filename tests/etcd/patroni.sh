@@ -15,6 +15,7 @@ if ((EUID == 0)); then
     "${AS_USER[@]}" test -x "$INSTALLED/bin/patroni" || skip "the user nobody cannot read $INSTALLED; set PROGRAMS"
 fi
 start_cluster 3
+require_login
 declare -A PORT API
 read -r "PORT[one]" "PORT[two]" "API[one]" "API[two]" < <(free_ports 4)
 
@@ -31,7 +32,7 @@ start_patroni() {
     cat > "$1.yml" << YAML
 scope: shop
 name: $1
-etcd3: {hosts: "$ENDPOINTS", protocol: http}
+etcd3: {hosts: "$ENDPOINTS", protocol: http${LOGIN:+, username: $LOGIN, password: $LOGIN}}
 restapi: {listen: "127.0.0.1:${API[$1]}", connect_address: "127.0.0.1:${API[$1]}"}
 watchdog: {mode: "off"}
 bootstrap:

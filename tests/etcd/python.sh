@@ -38,8 +38,10 @@ assert first.release() and second.acquire() and second.release()
 print("ok: etcd3gw")
 PYTHON
 
+# etcd3gw cannot log in.
+require_login
 timeout 60 python3 - "${NODES[node2]#*:}" << 'PYTHON'
-import asyncio, sys
+import asyncio, os, sys
 import aetcd
 
 async def main(client):
@@ -79,7 +81,8 @@ async def main(client):
     print("ok: aetcd")
 
 async def connected():
-    async with aetcd.Client("127.0.0.1", int(sys.argv[1])) as client:
+    login = os.environ["LOGIN"] or None
+    async with aetcd.Client("127.0.0.1", int(sys.argv[1]), username=login, password=login) as client:
         await main(client)
 
 asyncio.run(connected())

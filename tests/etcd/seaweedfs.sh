@@ -5,6 +5,7 @@ source "$(dirname "$0")/common.sh"
 
 from_conda seaweedfs=4.18
 start_cluster 3
+require_login
 read -r master master_grpc volume volume_grpc filer filer_grpc < <(free_ports 6)
 FILER=http://127.0.0.1:$filer
 
@@ -14,6 +15,8 @@ start_filer() {
 [etcd]
 enabled = true
 servers = "$(commas "${NODES[@]}")"
+username = "$LOGIN"
+password = "$LOGIN"
 key_prefix = "seaweedfs."
 timeout = "10s"
 TOML

@@ -5,6 +5,7 @@ source "$(dirname "$0")/common.sh"
 
 from_conda traefik=3.7.1
 start_cluster 3
+require_login
 read -r web < <(free_ports 1)
 ROUTER=traefik/http/routers/shop
 
@@ -16,7 +17,8 @@ put $ROUTER/rule 'Path("/first")'
 put traefik/http/routers/other/service ping@internal
 put traefik/http/routers/other/rule 'Path("/other")'
 start traefik traefik --global.checkNewVersion=false --global.sendAnonymousUsage=false --log.level=INFO --ping.manualRouting=true \
-    --entryPoints.web.address="127.0.0.1:$web" --providers.etcd.endpoints="$ENDPOINTS" --providers.providersThrottleDuration=100ms
+    --entryPoints.web.address="127.0.0.1:$web" --providers.etcd.endpoints="$ENDPOINTS" --providers.providersThrottleDuration=100ms \
+    ${LOGIN:+"--providers.etcd.username=$LOGIN" "--providers.etcd.password=$LOGIN"}
 wait_for "the router" prints 200 status_of /first
 expect "the router appears, with its rule only" 404 status_of /second
 
