@@ -27,7 +27,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         match effect {
             Effect::Send { to, message } => self.send(to, message),
             Effect::Write(write) => self.write(term, write),
-            // `advance_durable` finds the follower an export.
+            // The runner of a durable machine finds the follower an export.
             Effect::SendSnapshot { last, .. } if !self.snapshots.has_data(last) => {}
             Effect::SendSnapshot { to, term, last, offset, max_bytes } => {
                 self.catch_ups.note_sending(to, last);

@@ -3,7 +3,7 @@
 //! Its server gives it the [`PeerEvent`]s, [`Request`]s and [`Completion`]s of `inputs`, and takes its [`Outputs`].
 //!
 //! Each topic is a module that owns its state and receives the state that all share (`shared`). Few topics call another:
-//! what concerns several is here, in `consequences` and in `state_machine`.
+//! what concerns several is here, in `consequences` and in `applying`.
 //!
 //! Requests and messages are taken one by one. [`Replica::flush`] makes one batch of those that arrived together: one
 //! AppendEntries per follower, one write, one read index.
@@ -34,8 +34,7 @@ pub use raft_core::PeerIdentity;
 use raft_core::{Input, Instant, LogIndex, NodeId, Raft};
 use raft_storage::VotedDisks;
 
-use self::applying::durable::DurableState;
-use self::applying::loans::Loans;
+use self::applying::AnyRunner;
 pub(crate) use self::formation::TERM_JUMP;
 pub use self::formation::{CLAIM_WAIT, Claim, claim_wait};
 use self::formation::{Contest, Forming};
@@ -70,7 +69,7 @@ pub(crate) use self::shared::pending::{MAX_PENDING_READS, NEVER};
 use self::snapshot::Snapshots;
 pub(crate) use self::start::Stored;
 pub use self::status::{MemberStatus, Status};
-use crate::disk::jobs::{DiskCompletion, DiskJob, MachineDone, MachineJob, SnapshotDone, SnapshotJob};
+use crate::disk::jobs::{DiskCompletion, DiskJob, MachineJob, SnapshotDone, SnapshotJob};
 use crate::machine::{Need, StateMachine};
 use crate::messages::answer::{Answer, Failure};
 use crate::messages::peer::{PeerMessage, STATE_REPORTS_VERSION};
@@ -127,9 +126,7 @@ impl<M, W> Default for Outputs<M, W> {
 pub struct Replica<M: StateMachine, W> {
     shared: Shared,
     machine: M,
-    /// Present if the machine works on another thread.
-    durable: Option<DurableState>,
-    loans: Loans<M>,
+    runner: AnyRunner<M>,
     vetting: Vetting,
     large_replies: LargeReplies,
     pending: Pending<W>,
@@ -294,13 +291,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             self.settle();
         }
 
-        if self.durable.is_some() {
-            self.advance_durable();
-        } else if self.machine.typed().is_some() {
-            self.advance_loans();
-        } else {
-            self.snapshots.begin_if_due(&self.shared, &mut self.machine);
-        }
+        self.advance_machine();
         if let Err(error) = self.snapshots.advance(&self.shared, &mut self.machine) {
             let reason = format!("the state machine cannot read its state: {error}");
             self.handle_snapshot_done(SnapshotDone::NotTaken { reason });
@@ -340,8 +331,6 @@ impl<M: StateMachine, W> Replica<M, W> {
             }
             Completion::Snapshot(done) => self.handle_snapshot_done(done),
             Completion::LogRead(done) => self.handle_log_read_done(done),
-            Completion::Machine(MachineDone::Returned(returned)) => self.handle_returned(returned),
-            Completion::Machine(MachineDone::ReadBack(result)) => self.handle_read_back(result),
             Completion::Machine(done) => self.handle_machine_done(done),
         }
     }

@@ -3,7 +3,7 @@
 use raft_core::{ClusterTime, Configuration, Entry, HardState, Instant, LogIndex, NodeId, Raft, Restored};
 use raft_storage::{Corruption, Disk, Formation, Storage, VotedDisks};
 
-use super::applying::loans::Loans;
+use super::applying::AnyRunner;
 use super::formation::{Contest, Forming};
 use super::health::Health;
 use super::integrity::disk_full::DiskFull;
@@ -79,9 +79,8 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
 
         Ok(Self {
+            runner: AnyRunner::in_memory(&mut machine, false),
             machine,
-            durable: None,
-            loans: Loans::default(),
             vetting: Vetting::default(),
             large_replies: LargeReplies::default(),
             pending: Pending::default(),
@@ -116,7 +115,6 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     /// Gives each topic its part of the settings.
     pub(crate) fn configure<D: Disk>(&mut self, settings: Settings, storage: &Storage<D>) {
-        self.loans.has_threads = settings.lends_apps;
         self.stopwatch = settings.stopwatch;
         self.slice_effort = settings.slice_effort.unwrap_or(self.slice_effort);
         self.use_priority(settings.leader_priority);
@@ -184,7 +182,6 @@ impl<M: StateMachine, W> Replica<M, W> {
     /// Notes the size of the snapshot that this server started from.
     pub(crate) fn use_snapshot_size(&mut self, size_bytes: u64) {
         self.snapshots.note_size(size_bytes);
-        self.loans.size_bytes = size_bytes;
         self.catch_ups.note_snapshot_size(size_bytes);
     }
 }

@@ -75,9 +75,7 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
         replica.use_feature_levels(levels);
         replica.use_voted_disks(storage.voted_disks());
         replica.use_snapshot_size(snapshot_bytes);
-        if let Some(resumption) = resumption {
-            replica.resume(resumption)?;
-        }
+        replica.start_runner(resumption, settings.lends_apps)?;
         replica.note_disk_faults(&storage, damage.clone());
 
         let join = settings.node.join.clone();

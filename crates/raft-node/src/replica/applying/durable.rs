@@ -12,16 +12,15 @@
 use std::collections::VecDeque;
 
 use bytes::Bytes;
-use raft_core::{Configuration, Entry, LogIndex, LogPosition, NodeId, Payload, Raft};
+use raft_core::{Entry, LogIndex, LogPosition, NodeId, Payload, Raft};
 
-use crate::disk::jobs::{MachineDone, MachineJob, Resumption, SnapshotDone};
-use crate::error::StartError;
+use super::runner::{Applied, Hashes, Parts, Report, Runner};
+use crate::disk::jobs::{MachineDone, MachineJob, SnapshotDone};
 use crate::machine::StateMachine;
 use crate::machine::committed::Committed;
 use crate::machine::durable::machine::Mark;
-use crate::observe::event::NodeEvent;
-use crate::replica::Replica;
 use crate::replica::shared::{Formed, Shared};
+use crate::replica::snapshot::Snapshots;
 
 /// The most entries in a batch, and the size at which it ends. Readers wait for the batch that is being applied.
 const MAX_BATCH_ENTRIES: usize = 1_024;
@@ -29,7 +28,7 @@ const MAX_BATCH_BYTES: usize = 4 << 20;
 
 /// What the replica knows of the machine.
 #[derive(Debug, Default)]
-pub(in crate::replica) struct DurableState {
+pub(in crate::replica) struct Durable {
     /// The machine has the entries up to here.
     mark: LogIndex,
     /// The hash of that state.
@@ -48,146 +47,143 @@ enum Work {
     Import(LogPosition),
 }
 
-impl DurableState {
-    pub(in crate::replica) fn has(&self, index: LogIndex) -> bool {
-        index <= self.mark
-    }
-
-    /// `None` for an entry that the machine had before this start. No request waits for those.
-    pub(in crate::replica) fn take_reply(&mut self, index: LogIndex) -> Option<Bytes> {
-        self.replies.pop_front_if(|(of, _)| *of == index).map(|(_, reply)| reply)
-    }
-
-    pub(in crate::replica) const fn has_hashes(&self) -> bool {
-        self.hash.is_some()
-    }
-
-    pub(in crate::replica) fn hash_at(&self, index: LogIndex) -> Option<u128> {
-        self.hash.filter(|_| self.mark == index)
-    }
-
-    /// The snapshot whose file the machine reads.
-    pub(in crate::replica) const fn importing(&self) -> Option<LogPosition> {
-        if let Some(Work::Import(last)) = self.work { Some(last) } else { None }
+impl Durable {
+    pub(super) fn new(mark: LogIndex, hash: Option<u128>) -> Self {
+        Self { mark, hash, ..Self::default() }
     }
 }
 
-impl<M: StateMachine, W> Replica<M, W> {
-    /// Continues with the state that the machine has at the start, if the log connects to it. Otherwise the state is lost.
-    ///
-    /// # Errors
-    /// If it is lost, and no other member can supply it.
-    pub(crate) fn resume(&mut self, resumption: Resumption) -> Result<(), StartError> {
-        let Resumption { last, hash, checkpoint } = resumption;
-        self.durable = Some(DurableState { mark: last.index, hash, ..DurableState::default() });
-        checkpoint.into_iter().for_each(|checkpoint| self.snapshots.note_without_data(checkpoint));
-        let Some(raft) = self.shared.raft() else { return Ok(()) };
+impl<M: StateMachine> Runner<M> for Durable {
+    fn is_ready_for(&self, index: LogIndex) -> bool {
+        index <= self.mark
+    }
 
-        let is_compacted = last.index < self.shared.applied;
-        let is_in_log = raft.log().position(last.index) == Some(last);
-        // The entry is committed, so the repair of the log brings it back.
-        let is_being_repaired = raft.hard_state().floor.is_some_and(|floor| last.index <= floor.index);
-        if (is_in_log || is_being_repaired) && !is_compacted {
-            return Ok(());
-        }
-
-        let is_alone = |configuration: &Configuration| configuration.voters().eq([self.id()]);
-        if is_alone(raft.configuration()) {
-            return Err(StartError::StateLost { found: last.index });
-        }
-        self.quarantine(NodeEvent::StateLost { found: last.index }, self.shared.applied);
-        self.settle();
-        Ok(())
+    fn apply(&mut self, _: &mut M, entry: &Entry, _: &Bytes, _: usize) -> Applied<M::Reply> {
+        let reply = self.replies.pop_front_if(|(index, _)| *index == entry.position.index);
+        Applied::Elsewhere(reply.map(|(_, reply)| reply))
     }
 
     /// Gives an idle machine its next work.
-    pub(in crate::replica) fn advance_durable(&mut self) {
-        self.serve_followers_with_data();
-        let (Some(durable), Some(Formed { cluster, raft, .. })) = (&mut self.durable, &self.shared.formed) else {
-            return;
-        };
-        if durable.work.is_some() {
+    fn advance(&mut self, Parts { shared, snapshots, state_check, evicted, .. }: &mut Parts<'_, M>) {
+        serve_followers_with_data(shared, snapshots);
+
+        let Some(Formed { cluster, raft, .. }) = &shared.formed else { return };
+        if self.work.is_some() {
             return;
         }
-        if let Some(snapshot) = &self.shared.restoring {
+        if let Some(snapshot) = &shared.restoring {
             let mark = Mark { cluster: *cluster, last: snapshot.last };
-            durable.work = Some(Work::Import(snapshot.last));
-            return self.shared.machine_jobs.push(MachineJob::Import(mark));
+            self.work = Some(Work::Import(snapshot.last));
+            return shared.machine_jobs.push(MachineJob::Import(mark));
         }
+
         // Only now is the machine's state that of the last applied entry, which a snapshot and the next batch both need.
-        let is_in_step = durable.mark == self.shared.applied && self.shared.is_state_usable();
+        let is_in_step = self.mark == shared.applied && shared.is_state_usable();
         if !is_in_step {
             return;
         }
 
         // After a repair, the machine has had the last entries before the disk.
-        if !durable.is_writing
-            && durable.mark <= raft.durable_index()
-            && let Some((snapshot, has_data)) = self.snapshots.delegate(&self.shared)
+        if !self.is_writing
+            && self.mark <= raft.durable_index()
+            && let Some((snapshot, has_data)) = snapshots.delegate(shared)
         {
-            durable.is_writing = true;
-            self.shared.machine_jobs.push(MachineJob::Snapshot { snapshot, has_data });
+            self.is_writing = true;
+            shared.machine_jobs.push(MachineJob::Snapshot { snapshot, has_data });
         }
 
         let safe = raft.commit_index().min(raft.durable_index());
         // The machine has a hash only at the end of a batch.
-        let compared = self.state_check.compared_index().filter(|index| *index > durable.mark);
+        let compared = state_check.compared_index().filter(|index| *index > self.mark);
         let end = compared.map_or(safe, |compared| compared.min(safe));
-        let entries = self.evicted.to_apply(raft.log(), durable.mark).take_while(|entry| entry.position.index <= end);
-        if let Some((batch, last)) = batch_of(entries, self.shared.applied_level) {
-            durable.work = Some(Work::Batch);
-            self.shared.machine_jobs.push(MachineJob::Apply { batch, mark: Mark { cluster: *cluster, last } });
+
+        let entries = evicted.to_apply(raft.log(), self.mark).take_while(|entry| entry.position.index <= end);
+        if let Some((batch, last)) = batch_of(entries, shared.applied_level) {
+            self.work = Some(Work::Batch);
+            shared.machine_jobs.push(MachineJob::Apply { batch, mark: Mark { cluster: *cluster, last } });
         }
     }
 
-    /// The protocol sends followers the latest snapshot. If that is a checkpoint, they get an export instead.
-    fn serve_followers_with_data(&mut self) {
-        let Some(raft) = self.shared.raft() else { return };
-        let waiting: Vec<NodeId> = followers_with_snapshot(&self.shared, raft)
-            .filter_map(|(follower, last)| (!self.snapshots.has_data(last)).then_some(follower))
-            .collect();
-        let has_export = raft.snapshot().is_some_and(|latest| self.snapshots.has_data(latest.last));
-        let now = self.shared.now;
-        for follower in waiting {
-            if has_export {
-                self.shared.step_with(|raft, effects| raft.send_latest_snapshot(now, follower, effects));
-                self.settle();
-            } else {
-                self.snapshots.require_data(self.shared.applied);
-            }
-        }
-    }
-
-    /// Handles the result of a job of the machine.
-    pub(in crate::replica) fn handle_machine_done(&mut self, done: MachineDone) {
-        let Some(durable) = &mut self.durable else { return };
+    fn handle_done(&mut self, parts: &mut Parts<'_, M>, done: MachineDone) {
         match done {
             MachineDone::Applied { last, hash, replies } => {
-                durable.work = None;
-                durable.mark = last.index;
-                durable.hash = hash;
-                durable.replies = replies.into();
+                self.work = None;
+                self.mark = last.index;
+                self.hash = hash;
+                self.replies = replies.into();
             }
             MachineDone::Imported { last, hash } => {
-                durable.work = None;
-                durable.mark = last.index;
-                durable.hash = hash;
-                durable.replies.clear();
-                if let Some(snapshot) = self.shared.restoring.take_if(|snapshot| snapshot.last == last) {
-                    self.use_restored(&snapshot);
+                self.work = None;
+                self.mark = last.index;
+                self.hash = hash;
+                self.replies.clear();
+                parts.report_restored(last);
+            }
+            MachineDone::Written(written) => {
+                self.is_writing = false;
+                if parts.snapshots.is_in_progress() {
+                    parts.reports.push(Report::Snapshot(match written {
+                        Ok((snapshot, size_bytes)) => SnapshotDone::Taken { snapshot, size_bytes },
+                        Err(reason) => SnapshotDone::NotTaken { reason },
+                    }));
                 }
             }
             MachineDone::Returned(_) | MachineDone::ReadBack(_) => unreachable!("these are from a typed machine"),
-            MachineDone::Written(written) => {
-                durable.is_writing = false;
-                if self.snapshots.is_in_progress() {
-                    let done = match written {
-                        Ok((snapshot, size_bytes)) => SnapshotDone::Taken { snapshot, size_bytes },
-                        Err(reason) => SnapshotDone::NotTaken { reason },
-                    };
-                    self.handle_snapshot_done(done);
-                }
-            }
+        }
+    }
+
+    fn hashes(&self, _: &M) -> Hashes {
+        if self.hash.is_some() { Hashes::OfAll } else { Hashes::None }
+    }
+
+    fn begin_hash(&mut self, parts: &mut Parts<'_, M>) {
+        if self.mark == parts.shared.applied {
+            parts.reports.extend(self.hash.map(Report::Hash));
+        }
+    }
+
+    fn takes_checkpoints(&self) -> bool {
+        true
+    }
+
+    /// It imports on another thread than the one that removes files.
+    fn snapshots_in_use(&self, shared: &Shared) -> Vec<LogPosition> {
+        let importing = if let Some(Work::Import(last)) = self.work { Some(last) } else { None };
+        let awaited = shared.restoring.as_ref().map(|snapshot| snapshot.last);
+
+        importing.into_iter().chain(awaited).collect()
+    }
+
+    /// It imports the snapshot when it is idle.
+    fn begin_restore(&mut self, _: &mut Parts<'_, M>, _: LogPosition) {}
+}
+
+/// Whether the log continues a state that ends with the entry `last`.
+pub(super) fn log_connects(shared: &Shared, last: LogPosition) -> bool {
+    let Some(raft) = shared.raft() else { return true };
+
+    let is_compacted = last.index < shared.applied;
+    let is_in_log = raft.log().position(last.index) == Some(last);
+    // The entry is committed, so the repair of the log brings it back.
+    let is_being_repaired = raft.hard_state().floor.is_some_and(|floor| last.index <= floor.index);
+
+    (is_in_log || is_being_repaired) && !is_compacted
+}
+
+/// The protocol sends followers the latest snapshot. If that is a checkpoint, they get an export instead.
+fn serve_followers_with_data<M: StateMachine>(shared: &mut Shared, snapshots: &mut Snapshots<M>) {
+    let Some(raft) = shared.raft() else { return };
+    let waiting: Vec<NodeId> = followers_with_snapshot(shared, raft)
+        .filter_map(|(follower, last)| (!snapshots.has_data(last)).then_some(follower))
+        .collect();
+    let has_export = raft.snapshot().is_some_and(|latest| snapshots.has_data(latest.last));
+
+    let now = shared.now;
+    for follower in waiting {
+        if has_export {
+            shared.step_with(|raft, effects| raft.send_latest_snapshot(now, follower, effects));
+        } else {
+            snapshots.require_data(shared.applied);
         }
     }
 }

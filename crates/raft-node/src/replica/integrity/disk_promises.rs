@@ -295,13 +295,7 @@ impl DiskPromises {
 
     // --- what this disk has promised -----------------------------------------------------------------------------
 
-    pub(in crate::replica) fn compare(
-        &mut self,
-        shared: &mut Shared,
-        peer: NodeId,
-        disk: DiskId,
-        promises: Promises,
-    ) {
+    pub(in crate::replica) fn compare(&mut self, shared: &mut Shared, peer: NodeId, disk: DiskId, promises: Promises) {
         if disk != shared.config.disk || self.is_silent() {
             return;
         }

@@ -128,8 +128,12 @@ impl StateCheck {
     }
 
     /// Whether a state at `index` is the one to compare.
-    pub(in crate::replica) fn compares_at(&self, index: LogIndex) -> bool {
+    fn compares_at(&self, index: LogIndex) -> bool {
         self.round.as_ref().is_some_and(|round| round.index == index)
+    }
+
+    pub(in crate::replica) fn is_at_compared_index(&self, shared: &Shared) -> bool {
+        self.compares_at(shared.applied) && shared.is_state_usable() && !shared.is_between_slices
     }
 
     pub(in crate::replica) fn compared_index(&self) -> Option<LogIndex> {

@@ -49,7 +49,7 @@ pub(super) struct Snapshots<M: StateMachine> {
     /// When writes paused, and `applied_bytes` at that time.
     quiet_since: (Instant, u64),
     /// The size of the latest snapshot; 0 if there is none.
-    last_size_bytes: u64,
+    pub(super) last_size_bytes: u64,
     /// No snapshot begins before this time.
     retry_at: Instant,
     /// Why the last attempt has failed, until a backup asks for another one.
@@ -357,7 +357,8 @@ impl<M: StateMachine> Snapshots<M> {
     /// Handles a failed snapshot. Another one is still needed.
     pub(super) fn handle_not_taken(&mut self, shared: &Shared, reason: &str) {
         self.failure = Some(format!("the node cannot take a snapshot: {reason}"));
-        (self.in_progress, self.retry_at) = (None, shared.now.after(RETRY_AFTER));
+        self.in_progress = None;
+        self.rest_until(shared.now.after(RETRY_AFTER));
         self.require(shared.applied);
     }
 
