@@ -51,7 +51,7 @@ pub fn packages() -> Vec<Package> {
 /// If cargo fails.
 pub fn built_with(package: &str, features: &str) -> Vec<(String, Vec<String>)> {
     let output = cargo()
-        .args(["tree", "-p", package, "--features", features, "--edges", "normal", "--prefix", "none"])
+        .args(["tree", "-p", package, "--features", features, "--edges", "normal,no-proc-macro", "--prefix", "none"])
         .args(["--no-dedupe", "--format", "{p}|{f}"])
         .output()
         .expect("cargo runs these tests");

@@ -91,7 +91,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("raftd-local", &[]),
     ("raftd-manuals", &["raftd", "raftctl"]),
     ("raftd-playground", &["kv-service", "kv-store", "raft-core", "raft-net", "raft-node", "raft-view"]),
-    ("xtask", &["raftd-local"]),
+    ("xtask", &["raft-core", "raftd-local"]),
 ];
 
 #[test]
@@ -144,7 +144,8 @@ fn the_core_and_its_dependencies_are_no_std() {
         let is_test_file = source.ends_with("tests.rs") || source.components().any(|part| part.as_os_str() == "tests");
         assert!(is_test_file || !before_tests.contains("extern crate std"), "{} uses std", source.display());
     }
-    for (name, features) in built_with("raft-core", "") {
+    assert!(built_with("raft-core", "").iter().all(|(name, _)| !name.starts_with("serde")), "serde is optional");
+    for (name, features) in built_with("raft-core", "serde") {
         assert!(
             !features.iter().any(|feature| feature == "std"),
             "raft-core is built with the feature `std` of {name}"

@@ -9,6 +9,7 @@ use crate::types::{ClusterTime, LogIndex, LogPosition};
 
 /// One entry of the log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Entry {
     /// Its term and index.
     pub position: LogPosition,
@@ -49,6 +50,7 @@ impl fmt::Display for Entry {
 
 /// The content of an entry.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum Payload {
     /// A new leader's first entry, which lets it commit the entries before (§3.6.2, §6.4).
     Noop,
@@ -60,6 +62,7 @@ pub enum Payload {
 
 /// The metadata of a snapshot (§5.1; lastIndex, lastTerm and lastConfig of Figure 5.3). The driver owns its data.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Snapshot {
     /// The last included entry.
     pub last: LogPosition,

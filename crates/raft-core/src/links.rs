@@ -14,6 +14,7 @@ use crate::types::{DiskId, Incarnation, NodeId};
 
 /// One process of a server, as authenticated by the handshake of a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct PeerIdentity {
     /// The server's ID.
     pub id: NodeId,

@@ -10,6 +10,7 @@ use crate::types::{LogIndex, LogPosition, NodeId, Term};
 
 /// The entries that a server's log may have lost. It acknowledged no entries except those of its log and some of these.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct LostEntries {
     /// The log is complete up to here, where it is committed. Later entries of this log may have been truncated and
     /// replaced before the loss.

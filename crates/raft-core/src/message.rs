@@ -14,6 +14,7 @@ use crate::types::{Incarnation, LogIndex, LogPosition, NodeId, Term};
 
 /// A message from one server to another.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Message {
     /// The sender's term. In [`Body::PreVote`] this is the *current* term; the election would be in the next one.
     pub term: Term,
@@ -23,19 +24,23 @@ pub struct Message {
 
 /// The number of a read round (§6.4, rule 12), rising within a term. Confirming a round confirms all lower ones.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct ReadRound(pub u64);
 
 /// The number of a pre-vote round, rising within an incarnation, so that late replies to an earlier round are
 /// recognised.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Poll(pub u64);
 
 /// The ID of a read that a server's driver requested; unique within its incarnation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct ReadId(pub u64);
 
 /// The content of a message.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum Body {
     /// Asks whether the receiver would grant its vote in the next term. Changes nothing at the receiver (§9.6).
     PreVote {
@@ -162,6 +167,7 @@ impl Body {
 
 /// Why a leader transfers leadership (§3.10).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum TransferReason {
     /// An operator requested it, the leader shuts down, it is no longer a voter, or its entries do not get out.
     Planned,
@@ -171,6 +177,7 @@ pub enum TransferReason {
 
 /// The result of an AppendEntries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum AppendResult {
     /// The logs agree up to this index, on the follower's disk.
     Matched(LogIndex),
@@ -185,6 +192,7 @@ pub enum AppendResult {
 
 /// The reply to a vote request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum VoteDecision {
     /// The vote is granted.
     Granted,
@@ -208,6 +216,7 @@ impl VoteDecision {
 
 /// Why a vote was denied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum Refusal {
     /// The voter heard a leader within the minimum election timeout (§4.2.3).
     HearsLeader,

@@ -9,6 +9,7 @@ use core::time::Duration;
 
 /// The ID of a server, chosen by the operator. It names another disk only after a configuration change.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct NodeId(NonZeroU64);
 
 impl NodeId {
@@ -43,10 +44,12 @@ impl fmt::Debug for NodeId {
 /// 128 random bits, created with a data directory. A member is a [`NodeId`] with its disk: a wiped disk is another
 /// member (rule 2).
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct DiskId(pub u128);
 
 /// 128 random bits, created when a cluster is formed. Servers of different clusters never exchange messages.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct ClusterId(pub u128);
 
 macro_rules! display_as_hex {
@@ -70,10 +73,12 @@ display_as_hex!(DiskId, ClusterId);
 /// How often a data directory has been started. It is durable before the server sends anything; a higher one voids the
 /// messages of earlier ones (rule 3).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Incarnation(pub u64);
 
 /// A term (§3.3): it has at most one leader. Term 0 is before the first election.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Term(pub u64);
 
 impl Term {
@@ -99,6 +104,7 @@ impl fmt::Display for Term {
 
 /// The index of a log entry, starting at 1. Index 0 is before the first entry.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct LogIndex(pub u64);
 
 impl LogIndex {
@@ -137,6 +143,7 @@ impl fmt::Display for LogIndex {
 ///
 /// Printed as `index@term`: `7@3`.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct LogPosition {
     /// The term of the leader that created the entry.
     pub term: Term,
@@ -195,6 +202,7 @@ impl Instant {
 /// Cluster time in nanoseconds (rule 6): the last stamp in the log, plus the monotonic time that has passed at the
 /// leader. It never goes backwards, does not depend on wall clocks, and stops while there is no leader.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct ClusterTime(pub u64);
 
 impl ClusterTime {
@@ -207,6 +215,7 @@ impl ClusterTime {
 
 /// The persistent state except the log (Figure 3.1), written as one record (rule 5).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct HardState {
     /// The latest term this server has seen.
     pub term: Term,

@@ -8,6 +8,7 @@ use crate::types::{HardState, LogIndex, LogPosition};
 
 /// The number of a [`Write`], counted from 1 within an incarnation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct WriteNumber(pub u64);
 
 /// A write to the log and the hard state. The disk takes writes in order; `Persisted(n)` confirms write n and all
@@ -16,6 +17,7 @@ pub struct WriteNumber(pub u64);
 /// Within a write (and a batch) the order is: hard state, restart, truncation, entries. A hard state without its
 /// entries is harmless after a crash; entries of a term that the hard state does not have are not.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Write {
     /// Its number.
     pub number: WriteNumber,

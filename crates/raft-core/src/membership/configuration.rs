@@ -22,6 +22,7 @@ pub const MAX_ADDRESS_BYTES: usize = 253 + 6;
 
 /// A member's disk and address.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Member {
     /// Its disk. A server with this ID and another disk is not this member (rule 2).
     pub disk: DiskId,
@@ -31,6 +32,7 @@ pub struct Member {
 
 /// A member that gets all entries but is in no majority (§4.2.1).
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Learner {
     /// The member.
     pub member: Member,
@@ -40,6 +42,7 @@ pub struct Learner {
 
 /// The role of a member in a configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum MemberRole {
     /// A voter, in both halves of a joint configuration.
     Voter,
@@ -92,11 +95,26 @@ impl MemberRole {
 /// The members of the cluster (§4.1). It has a voter in both halves, or it is empty: then the server does not know its
 /// cluster yet.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Configuration {
     /// Ordered by ID, so that all servers iterate in the same order.
+    #[cfg_attr(feature = "serde", serde(deserialize_with = "checked_members"))]
     pub(super) members: BTreeMap<NodeId, (Member, MemberRole)>,
     pub(super) read_lease: Option<Duration>,
     pub(super) feature_level: u32,
+}
+
+/// Bytes from a peer or a disk must not make a configuration that no constructor would.
+#[cfg(feature = "serde")]
+fn checked_members<'de, D: serde::Deserializer<'de>>(
+    from: D,
+) -> Result<BTreeMap<NodeId, (Member, MemberRole)>, D::Error> {
+    let members: BTreeMap<_, _> = serde::Deserialize::deserialize(from)?;
+    if members.is_empty() {
+        return Ok(members);
+    }
+
+    Configuration::new(members).map(|checked| checked.members).map_err(serde::de::Error::custom)
 }
 
 /// A configuration without voters in one of its halves: it could decide nothing.

@@ -9,6 +9,8 @@
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test that fails may panic")]
 #![allow(clippy::wildcard_enum_match_arm, reason = "a test names what it looks for")]
 
+#[path = "../../examples/own_transport.rs"]
+mod example_own_transport;
 #[path = "../../examples/three_servers.rs"]
 mod example_three_servers;
 
@@ -29,6 +31,7 @@ mod scripts;
 mod share;
 mod snapshot;
 mod tables;
+mod with_serde;
 
 /// The example works and stays short.
 #[test]
