@@ -24,6 +24,9 @@ const FORMATS: [&str; 2] = ["crates/*/tests/it/golden/*", "tests/fuzz/corpus/*/s
 /// The program that records a typed and a durable machine with the `raft-node` of a release.
 const MACHINES: &str = "tests/compat/machines";
 
+/// A user's program, which is built with the `raft-node` of a release and with this one.
+const LIBRARY: &str = "tests/compat/library";
+
 #[derive(clap::Args)]
 pub(crate) struct Arguments {
     /// The earlier release: a commit, which is built once, or a folder with its raftd and raftctl [default: each in tests/compat/releases]
@@ -46,8 +49,13 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     };
     for from in releases {
         eprintln!("==> upgrade from {from}");
-        let programs = if has_programs(&from) { std::path::absolute(from)? } else { build_release(&resolve(&from)?)? };
-        let code = run_program("upgrade", &["run".to_owned(), argument(&programs)?])?;
+        let programs = if has_programs(&from) { std::path::absolute(&from)? } else { build_release(&resolve(&from)?)? };
+        let mut code = run_program("upgrade", &["run".to_owned(), argument(&programs)?])?;
+
+        let has_typed_machines = workspace_root().join(RELEASES).join(&from).join("machines").exists();
+        if code == ExitCode::SUCCESS && has_typed_machines {
+            code = run_program("library", &["check".to_owned(), argument(&build_library(&resolve(&from)?)?)?])?;
+        }
         if code != ExitCode::SUCCESS {
             return Ok(code);
         }
@@ -82,17 +90,32 @@ fn record_machines(commit: &str, scratch: &Path, folder: &Path) -> Result<()> {
         return Ok(());
     }
 
-    // As a program of the release's own crate, it needs no manifest and gets the release's locked dependencies.
-    let mut command = cargo_of(commit, scratch)?;
-    let programs = scratch.join("source/crates/raft-node/src/bin");
-    fs::create_dir_all(&programs).with_context(|| format!("cannot create {}", programs.display()))?;
-    succeed(Command::new("cp").arg("-R").arg(workspace_root().join(MACHINES)).arg(programs))?;
+    let mut command = cargo_with(MACHINES, commit, scratch)?;
 
     // An interrupted run must not pass for a recording.
     let unfinished = folder.with_extension("unfinished");
     remove_folder(&unfinished)?;
     succeed(command.args(["run", "--locked", "-p", "raft-node", "--bin", "machines", "--"]).arg(&unfinished))?;
     fs::rename(&unfinished, folder).with_context(|| format!("cannot rename {}", unfinished.display()))
+}
+
+/// Builds [`LIBRARY`] with a release. The build stays, so that only a change of the program is compiled again.
+fn build_library(commit: &str) -> Result<PathBuf> {
+    let scratch = target_directory()?.join("releases").join(commit).with_extension("library");
+
+    let mut command = cargo_with(LIBRARY, commit, &scratch)?;
+    build(command.args(["build", "--locked", "-p", "raft-node", "--bin", "library"]))?.find("library")
+}
+
+/// Like [`cargo_of`], with a folder of this tree as a program of the release's `raft-node`. So it needs no manifest, and gets the
+/// release's locked dependencies.
+fn cargo_with(program: &str, commit: &str, scratch: &Path) -> Result<Command> {
+    let command = cargo_of(commit, scratch)?;
+
+    let programs = scratch.join("source/crates/raft-node/src/bin");
+    fs::create_dir_all(&programs).with_context(|| format!("cannot create {}", programs.display()))?;
+    succeed(Command::new("cp").arg("-R").arg(workspace_root().join(program)).arg(programs))?;
+    Ok(command)
 }
 
 /// The commits of the recorded releases.

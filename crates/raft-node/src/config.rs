@@ -62,7 +62,7 @@ pub struct NodeConfig {
     /// The rate limit for snapshots sent by this node as leader, over all followers.
     pub snapshot_bytes_per_second: u64,
     /// How long an entry extends the leader's read lease, if this node leads ([`raft_core::Config::read_lease`]).
-    /// `None` turns lease reads off.
+    /// `Handle::read` at the leader then needs no round trip, and relies on the rates of the clocks. `None` turns lease reads off.
     pub read_lease: Option<Duration>,
     /// Limits for connections and clients.
     pub limits: Limits,

@@ -80,7 +80,7 @@ impl Admin {
                 self.operator(pending)?;
                 match part {
                     BackupPart::Begin { consistency: Consistency::Linearizable | Consistency::Lease } => {
-                        node.read(reading(Read::Backup), deadline);
+                        node.read_for_copy(reading(Read::Backup), deadline);
                     }
                     BackupPart::Begin { .. } => node.copy_state(now, pending, None),
                     BackupPart::First { covers } => node.copy_state(now, pending, Some(LogIndex(covers))),

@@ -21,6 +21,7 @@ use crate::machine::durable::machine::{AnyMachine, Export, MachineError, SharedM
 use crate::machine::durable::snapshot::export_chunks;
 use crate::machine::typed::{App, Typed};
 use crate::messages::answer::Failure;
+use crate::replica::Request;
 use crate::replica::TERM_JUMP;
 use crate::server::service::Service;
 
@@ -102,7 +103,7 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
 
     /// Waits for a snapshot with all acknowledged commands.
     async fn fresh_snapshot(&self, deadline: Instant) -> Result<LogPosition, BackupError> {
-        self.read(remaining(deadline), |_| ()).await?;
+        self.read_after(|| Request::ReadForCopy, remaining(deadline), |_| ()).await?;
         let covers = self.status().await.ok_or(Failure::Stopping)?.applied_index;
 
         while Instant::now() < deadline {

@@ -13,9 +13,9 @@ use tracing::warn;
 use crate::api::handle::{Handle, deadline_after, remaining};
 use crate::api::open_session::OpenSession;
 use crate::machine::typed::format::{self, Envelope, Outcome, Request, SessionId};
-use crate::machine::typed::{App, CallError, Typed, append_defaults, changed_field, encode_checked};
+use crate::machine::typed::{App, CallError, Typed, changed_field, echo, encode_checked};
 use crate::messages::answer::Failure;
-use crate::replica;
+use crate::replica::{self, Verdict};
 use crate::server::service::Service;
 
 /// The pause before a command is sent again that waits for a higher feature level.
@@ -135,15 +135,17 @@ impl<A: App, S: Service<Typed<A>>> Handle<Typed<A>, S> {
         let awaited = *self.node.awaited_level.borrow();
         let Some(awaited) = awaited.filter(|awaited| call.level < *awaited) else { return Ok(()) };
 
-        call.encoded = append_defaults::<A::Command>(&call.encoded);
         let question = replica::Request::Vet(call.encoded.clone().into());
-
-        match self.reply_to(question, call.deadline).await {
-            Ok(objection) if objection.is_empty() => {}
-            Ok(_) => call.level = awaited,
+        let answer = match self.reply_to(question, call.deadline).await {
             // No majority has answered, and nothing was proposed.
             Err(failure) if failure.maybe_applied() => return Err(Failure::NoLeader),
-            Err(failure) => return Err(failure),
+            answer => answer?,
+        };
+
+        match postcard::from_bytes(&answer).expect("this node has encoded it") {
+            Verdict::Unvetted => call.encoded.extend(format::UNVETTED),
+            Verdict::Echo(echo) if echo::loss::<A::Command>(&call.encoded, echo).is_none() => {}
+            Verdict::Echo(_) | Verdict::Refused => call.level = awaited,
         }
         Ok(())
     }

@@ -100,6 +100,8 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
     /// Reads the state machine linearizably (§6.4): it reflects every command that any node acknowledged before this
     /// call. `read` runs on the node's thread and must be quick. During an election the read waits for the new leader.
     ///
+    /// With a [`read_lease`](crate::NodeConfig::read_lease), the leader asks no other node while its lease holds.
+    ///
     /// # Errors
     /// If no majority confirmed the read within `timeout`.
     ///
@@ -107,6 +109,25 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
     /// If `read` does. The node goes on, unless panics abort the process.
     pub async fn read<R: Send + 'static>(
         &self,
+        timeout: Duration,
+        read: impl FnOnce(&M) -> R + Send + 'static,
+    ) -> Result<R, Failure> {
+        self.read_after(|| Request::LeaseRead, timeout, read).await
+    }
+
+    /// Like [`Handle::read`], and never relies on a lease.
+    #[doc(hidden)]
+    pub async fn read_confirmed<R: Send + 'static>(
+        &self,
+        timeout: Duration,
+        read: impl FnOnce(&M) -> R + Send + 'static,
+    ) -> Result<R, Failure> {
+        self.read_after(|| Request::Read, timeout, read).await
+    }
+
+    pub(super) async fn read_after<R: Send + 'static>(
+        &self,
+        request: fn() -> Request,
         timeout: Duration,
         mut read: impl FnOnce(&M) -> R + Send + 'static,
     ) -> Result<R, Failure> {
@@ -125,7 +146,7 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
                 let _ = sender.send(outcome);
             }));
 
-            self.submit(waiter, Request::Read, remaining(deadline)).await?;
+            self.submit(waiter, request(), remaining(deadline)).await?;
             match receiver.await.map_err(|_| Failure::Stopping)? {
                 Ok(Ok(result)) => return Ok(result),
                 Ok(Err(panic)) => resume_unwind(panic),
@@ -262,7 +283,7 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
     pub async fn wait_for_leader(&self) -> Option<NodeId> {
         let mut limit = Duration::from_secs(1);
         loop {
-            let confirmed = self.read(limit, |_| ()).await;
+            let confirmed = self.read_confirmed(limit, |_| ()).await;
             if confirmed == Err(Failure::Timeout) {
                 // A read waits for the state machine, which may be behind by any time.
                 limit = limit.saturating_mul(2);

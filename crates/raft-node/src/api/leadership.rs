@@ -63,7 +63,7 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
     /// Waits for a linearizable read, which a leader serves only after it has applied the first entry of its term (§6.4).
     async fn catch_up(&self) {
         // A second read would wait for all that was committed meanwhile, so under load none might end in time.
-        while self.read(Duration::MAX, |_| ()).await.is_err() && !self.node.requests.is_closed() {
+        while self.read_confirmed(Duration::MAX, |_| ()).await.is_err() && !self.node.requests.is_closed() {
             self.sleep(CONFIRMATION_PAUSE).await;
         }
     }

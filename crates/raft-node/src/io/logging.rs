@@ -110,6 +110,7 @@ const fn is_warning(event: &NodeEvent) -> bool {
         | NodeEvent::Quarantined { .. }
         | NodeEvent::StateLost { .. }
         | NodeEvent::FieldDropped { .. }
+        | NodeEvent::StateChanges { .. }
         | NodeEvent::LeaderLags { .. }
         | NodeEvent::CannotServe(_)
         | NodeEvent::Overloaded { .. }

@@ -6,6 +6,11 @@ use std::any::Any;
 use std::sync::{Mutex, PoisonError};
 
 use bytes::Bytes;
+use raft_core::LogIndex;
+
+/// The stack of the threads that work on an app. It takes the deepest state that can be hashed, in a debug build too. Only the
+/// part that is used needs memory.
+pub(crate) const STACK_BYTES: usize = 64 << 20;
 
 pub trait AnyTyped {
     /// Moves the app into a task. Until it is back, nothing may be applied or read.
@@ -13,8 +18,11 @@ pub trait AnyTyped {
 
     fn take_back(&mut self, returned: Returned) -> Product;
 
-    /// Why this version of the program could not apply `command`, if it could not.
-    fn objection_to(&self, command: &[u8]) -> Option<String>;
+    /// `command` as this version of the program understands it, or why it cannot decode it.
+    fn echo(&self, command: &[u8]) -> Result<Vec<u8>, String>;
+
+    /// Notes that another version may have written the entries up to `last`.
+    fn note_replay(&mut self, last: LogIndex);
 
     /// Takes the paths of the unknown fields that it has dropped from its snapshot or from commands.
     fn take_dropped_fields(&mut self) -> Vec<String>;
@@ -36,6 +44,8 @@ pub trait AnyTyped {
 #[derive(Debug)]
 pub enum Purpose {
     Hash,
+    /// The same, unless a copy of it has another hash.
+    CheckedHash,
     Encode,
     /// It was restored, and takes over from the app in this machine.
     TakeOver(Box<dyn Any + Send>),
@@ -51,13 +61,23 @@ pub struct Returned {
 #[derive(Debug)]
 pub enum Product {
     Hash(Option<u128>),
+    /// A copy of the app differs from it in this field.
+    Changing(String),
     /// The bytes of a snapshot can only be had by reading them back.
     Encoded(Task<ReadBack>),
     TakenOver,
 }
 
-/// A snapshot that restores the state that it was taken from, or why there is none.
-pub(crate) type ReadBack = Result<Bytes, String>;
+/// A snapshot, or why there is none.
+pub(crate) type ReadBack = Result<Readable, String>;
+
+/// A snapshot that can be restored.
+#[derive(Debug)]
+pub struct Readable {
+    pub(crate) bytes: Bytes,
+    /// A field that then has another hash.
+    pub(crate) changed: Option<String>,
+}
 
 /// Work for any thread. The mutex is never locked: it keeps a replica `Sync`.
 pub struct Task<T>(Mutex<Box<dyn FnOnce() -> T + Send>>);

@@ -13,32 +13,19 @@ pub(crate) const EXTENSION_ID: u64 = u64::MAX;
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum Extension {
     /// Asks whether the receiver's version of the program could apply a typed command.
-    Vet {
-        id: u64,
-        command: Bytes,
-    },
-    Vetted {
-        id: u64,
-        objection: Option<String>,
-    },
+    Vet { id: u64, command: Bytes },
+    /// The answer if there is no `Echo`.
+    Vetted { id: u64, objection: Option<String> },
     /// A part of the reply to a forwarded command, which is too large for one frame.
-    ReplyPart {
-        id: u64,
-        offset: usize,
-        data: Bytes,
-        is_last: bool,
-    },
+    ReplyPart { id: u64, offset: usize, data: Bytes, is_last: bool },
     /// Asks for the part at `offset`.
-    NextPart {
-        id: u64,
-        offset: usize,
-    },
+    NextPart { id: u64, offset: usize },
     /// Sent once a second: the last committed entry on the sender's disk, and what the sender has heard from the receiver's.
-    Testimony {
-        stored: (u64, u64),
-        to_disk: u128,
-        promises: Promises,
-    },
+    Testimony { stored: (u64, u64), to_disk: u128, promises: Promises },
+    /// Answers `Vet` with the command as the sender understands it.
+    Echo { id: u64, command: Bytes },
+    /// The sender's state at the compared index has no hash.
+    NoStateHash { index: u64 },
 }
 
 impl Extension {

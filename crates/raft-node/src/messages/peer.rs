@@ -25,8 +25,10 @@ pub(crate) const STREAMED_CHUNKS_VERSION: u32 = 1;
 pub(crate) const STATE_REPORTS_VERSION: u32 = 2;
 /// From this version on, a member vets commands, and takes a large reply in parts.
 pub(crate) const EXTENSIONS_VERSION: u32 = 3;
+/// From this version on, a member takes an echo as the answer to its question about a command.
+pub(crate) const ECHO_VERSION: u32 = 4;
 /// The version that this release announces.
-pub(crate) const LINK_VERSION: u32 = EXTENSIONS_VERSION;
+pub(crate) const LINK_VERSION: u32 = ECHO_VERSION;
 
 /// The maximum size of a reason. Ours are far shorter.
 const MAX_REASON_BYTES: usize = 256;

@@ -300,6 +300,12 @@ pub enum NodeEvent {
         /// Their number.
         refused: u64,
     },
+    /// The state of an [`App`](crate::App) is encoded differently after a snapshot. From now on, it is compared with no other.
+    #[non_exhaustive]
+    StateChanges {
+        /// Names the field, in words.
+        what: String,
+    },
 }
 
 /// How far a member has come that is behind its leader.
@@ -420,6 +426,7 @@ impl std::fmt::Display for NodeEvent {
             Self::LeaderLags { to, lag } => {
                 write!(f, "transferring the leadership to {to}: this node's state machine is {} s behind", lag.as_secs())
             }
+            Self::StateChanges { what } => write_changing_state(f, what),
             Self::FieldDropped { path } => write_dropped_field(f, path),
             Self::CannotServe(trouble) => write!(f, "cannot serve clients: {trouble}"),
             Self::ServesAgain => f.write_str("serving clients again"),
@@ -452,6 +459,14 @@ fn write_dropped_field(f: &mut std::fmt::Formatter<'_>, path: &str) -> std::fmt:
         f,
         "dropping the data in the field `{path}`, which this version of the program does not know; if that is a mistake, \
          start the other version before this node takes a snapshot"
+    )
+}
+
+fn write_changing_state(f: &mut std::fmt::Formatter<'_>, what: &str) -> std::fmt::Result {
+    write!(
+        f,
+        "{what} comes back changed from a snapshot, so this node no longer compares its state with the others; if `apply` \
+         depends on what has changed, correct that type"
     )
 }
 

@@ -66,7 +66,7 @@ impl fmt::Display for Trouble {
                  a backup, which gives it an ID of its own",
             ),
             Self::StatesDiffer => f.write_str(
-                "the nodes have different states, so reads are refused and the feature level stays; after an upgrade, roll back and \
+                "the upgraded nodes have different states, so reads are refused and the feature level stays; roll back and \
                  run `testing::check_upgrade`, or else check that `apply` is deterministic",
             ),
             Self::NoLeader => f.write_str("no leader is known; check that a majority of the voters is reachable, or all if the cluster is new"),

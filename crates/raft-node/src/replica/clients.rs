@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use raft_core::{Input, Instant, LogIndex, LogPosition, NodeId};
+use raft_core::{Input, Instant, LogIndex, LogPosition, NodeId, Raft};
 
 use super::requests::large_replies::MAX_WHOLE_REPLY_BYTES;
 use super::requests::{QueuedCommand, Route, Ticket};
@@ -30,7 +30,9 @@ impl<M: StateMachine, W> Replica<M, W> {
             }
             Request::ProposeIn(term, command) => self.admit_command(client, 0, Route::InTerm(term), command, deadline),
             Request::Vet(command) => self.admit_question(client, command, deadline),
-            Request::Read => self.admit_read(client, deadline),
+            Request::Read => self.admit_read(client, deadline, self.refusal_to_read()),
+            Request::LeaseRead => self.admit_lease_read(client, deadline),
+            Request::ReadForCopy => self.admit_read(client, deadline, self.refusal_to_copy()),
             Request::ReadLocal { revision } => self.admit_local_read(client, revision, deadline),
 
             // These two are in no batch: they step the protocol at once.
@@ -88,13 +90,30 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.vetting.ask(&mut self.shared, request, command, &earlier);
     }
 
-    fn admit_read(&mut self, client: Requester<W>, deadline: Instant) {
+    fn admit_read(&mut self, client: Requester<W>, deadline: Instant, refusal: Option<Failure>) {
         self.shared.counters.reads += 1;
         let Some(request) = self.admit(Kind::Read, None, client, deadline) else { return };
 
-        match self.refusal_to_read() {
+        match refusal {
             Some(refusal) => self.shared.fail(request, refusal),
             None => self.requests.reads.admit(request),
+        }
+    }
+
+    /// The clock was read after the client had begun its request. If the lease held then, no other leader had committed anything,
+    /// so the commit index is a read index. A later pause changes nothing about that.
+    fn admit_lease_read(&mut self, client: Requester<W>, deadline: Instant) {
+        self.renew_lease();
+
+        let refusal = self.refusal_to_read();
+        let holds = refusal.is_none() && self.lease(self.shared.now).is_some();
+        let Some(index) = self.raft().filter(|_| holds).map(Raft::commit_index) else {
+            return self.admit_read(client, deadline, refusal);
+        };
+
+        if let Some(request) = self.admit(Kind::Read, None, client, deadline) {
+            self.shared.counters.lease_reads += 1;
+            self.requests.reads.admit_at(request, index);
         }
     }
 
@@ -117,7 +136,11 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     fn refusal_to_read(&self) -> Option<Failure> {
-        let is_in_doubt = self.is_quarantined() || self.state_check.is_disputed() || self.disk_promises.is_silent();
+        if self.state_check.is_disputed() { Some(Failure::NoLeader) } else { self.refusal_to_copy() }
+    }
+
+    fn refusal_to_copy(&self) -> Option<Failure> {
+        let is_in_doubt = self.is_quarantined() || self.disk_promises.is_silent();
         if is_in_doubt { Some(Failure::NoLeader) } else { self.requests.refusal(&self.shared) }
     }
 

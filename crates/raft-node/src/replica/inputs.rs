@@ -58,10 +58,14 @@ pub enum Request {
     ProposeFor { origin: u64, command: Bytes },
     /// Applies a command only if this server leads in this term.
     ProposeIn(Term, Bytes),
-    /// Asks a member with an earlier version of the program about a typed command. The reply is its objection, or empty.
+    /// Asks a member with an earlier version of the program about a typed command.
     Vet(Bytes),
     /// Waits until a read of the state machine is linearizable (§6.4).
     Read,
+    /// The same, but a leader relies on its lease if that holds (§6.4.1).
+    LeaseRead,
+    /// Like `Read`, before a copy of the state. It also succeeds while that is disputed, since a backup is the rescue then.
+    ReadForCopy,
     /// Waits until this server's state machine has reached `revision`. No other server is involved.
     ReadLocal { revision: u64 },
     /// Transfers the leadership to `to`, or to the most up-to-date follower (§3.10).

@@ -60,6 +60,7 @@ use self::membership::Membership;
 pub use self::membership::{Inquiry, LevelBlocked, LevelBlockedReason, MemberRequest};
 use self::requests::Requests;
 use self::requests::large_replies::LargeReplies;
+pub(crate) use self::requests::vetting::Verdict;
 use self::requests::vetting::Vetting;
 pub use self::settings::{ReplicaConfig, Settings};
 use self::shared::Shared;

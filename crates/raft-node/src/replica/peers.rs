@@ -2,18 +2,20 @@
 
 use std::time::Duration;
 
+use bytes::Bytes;
 use raft_core::{Body, ClusterId, DiskId, Input, LogIndex, Message, NodeId};
 use raft_net::LinkKind;
 use raft_net::peer::SendError;
 
 use super::requests::Route;
+use super::requests::vetting::Verdict;
 use super::shared::Formed;
 use super::shared::pending::Requester;
 use super::{PeerEvent, PeerIdentity, Replica, formation};
 use crate::machine::StateMachine;
-use crate::messages::answer::{Answer, Failure};
+use crate::messages::answer::{Answer, Failure, MAX_COMMAND_BYTES};
 use crate::messages::extension::Extension;
-use crate::messages::peer::PeerMessage;
+use crate::messages::peer::{ECHO_VERSION, PeerMessage};
 use crate::messages::state_report::{REPORT_INDEX, StateReport};
 use crate::observe::recorder::Observation;
 
@@ -26,6 +28,7 @@ impl<M: StateMachine, W> Replica<M, W> {
 
             PeerEvent::Announced { from, announced } => {
                 self.disk_promises.handle_announced(&mut self.shared, from, &announced);
+                self.vetting.note_responsive(from.id);
                 self.membership.note_announced(&mut self.shared, from, announced);
             }
             PeerEvent::Reached(process) => self.handle_reached(process),
@@ -129,7 +132,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             }
             PeerMessage::CompareState { index } => self.handle_compare_state(from, index),
             PeerMessage::StateHash { index, hash } => {
-                let finding = self.state_check.handle_state_hash(shared, from, index, hash);
+                let finding = self.state_check.handle_state_hash(shared, from, index, Some(hash));
                 self.handle_finding(finding);
             }
             PeerMessage::Elected { term, reason } => self.leader_changes.handle_elected(shared, term, reason),
@@ -179,11 +182,17 @@ impl<M: StateMachine, W> Replica<M, W> {
         let shared = &mut self.shared;
 
         match extension {
-            Extension::Vet { id, command } => {
-                let objection = self.machine.typed().and_then(|typed| typed.objection_to(&command));
-                shared.send(from, Extension::Vetted { id, objection }.to_message());
+            Extension::Vet { id, command } => self.vet(from, id, command),
+            Extension::Echo { id, command } => self.vetting.handle_answer(shared, from, id, &Verdict::Echo(&command)),
+            Extension::Vetted { id, objection } => {
+                let verdict = if objection.is_some() { Verdict::Refused } else { Verdict::Unvetted };
+                self.vetting.handle_answer(shared, from, id, &verdict);
             }
-            Extension::Vetted { id, objection } => self.vetting.handle_answer(shared, id, objection),
+
+            Extension::NoStateHash { index } => {
+                let finding = self.state_check.handle_state_hash(shared, sender, LogIndex(index), None);
+                self.handle_finding(finding);
+            }
 
             Extension::Testimony { stored, to_disk, promises } => {
                 self.disk_promises.note_stored(sender, stored);
@@ -199,6 +208,16 @@ impl<M: StateMachine, W> Replica<M, W> {
                 }
             }
         }
+    }
+
+    fn vet(&mut self, asker: NodeId, id: u64, command: Bytes) {
+        let takes_echo = self.membership.link_version_of(&self.shared, asker) >= ECHO_VERSION;
+
+        let answer = match self.echo(command) {
+            Ok(command) if takes_echo && command.len() <= MAX_COMMAND_BYTES => Extension::Echo { id, command },
+            echo => Extension::Vetted { id, objection: echo.err() },
+        };
+        self.shared.send(asker, answer.to_message());
     }
 
     fn handle_lost_message(&mut self, to: NodeId, message: &PeerMessage, why: SendError) {

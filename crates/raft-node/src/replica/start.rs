@@ -79,7 +79,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
 
         Ok(Self {
-            runner: AnyRunner::in_memory(&mut machine, false),
+            runner: AnyRunner::in_memory(&mut machine, &shared, false),
             machine,
             vetting: Vetting::default(),
             large_replies: LargeReplies::default(),

@@ -37,6 +37,12 @@ impl<'a, M: StateMachine, W> Access<'a, M, W> {
         self.replica.handle_request(Waiter::Service(waiter), Request::Read, deadline);
     }
 
+    /// The same before a backup, which is possible even while the replicas' states differ.
+    #[doc(hidden)]
+    pub fn read_for_copy(&mut self, waiter: W, deadline: Instant) {
+        self.replica.handle_request(Waiter::Service(waiter), Request::ReadForCopy, deadline);
+    }
+
     /// Starts a lease read: returns the term if this leader's lease allows to read the state machine at once. To be
     /// confirmed with [`Access::lease`] after the read, by the clock of [`turn`](crate::Service::turn).
     pub fn use_lease(&mut self, now: Instant) -> Option<Term> {

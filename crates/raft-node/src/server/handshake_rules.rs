@@ -476,7 +476,7 @@ mod tests {
         assert_eq!(view.announcement_to(id(3)).to_disk, None, "no member");
         assert_eq!([2, 3, 4].map(|to| view.announcement_to(id(to)).is_invitation), [false, false, true]);
         let mut of_acceptor = Announcement::of_level(2).with_raise_to(Some(1));
-        of_acceptor.link_version = 3;
+        of_acceptor.link_version = 4;
         of_acceptor.process = Some(5);
         assert_eq!(view.announcement(), of_acceptor);
         assert_eq!(view.check_announcement(2, &Announcement::of_level(1)), Ok(()));

@@ -14,10 +14,10 @@ use serde::de::DeserializeOwned;
 
 use super::oracle::shown;
 use super::violation::{Violation, ViolationKind};
-use crate::machine::any_typed::AnyTyped;
+use crate::machine::any_typed::{AnyTyped, Readable};
 use crate::machine::panics::caught;
-use crate::machine::typed::format::{self, Envelope};
-use crate::machine::typed::{App, Typed, append_defaults, changed_field, encode_checked, state_hash};
+use crate::machine::typed::format;
+use crate::machine::typed::{App, Typed, changed_field, echo, encode_checked, state_hash};
 use crate::machine::{Need, StateMachine};
 
 /// Each phase of a run has so many rounds, with a restart after each.
@@ -75,6 +75,7 @@ impl<Old: App, New: App> Rehearsal<'_, Old, New> {
         old_command: &mut impl FnMut(u64) -> Old::Command,
         new_command: &mut impl FnMut(u64) -> New::Command,
     ) -> Result<(), String> {
+        self.new.steady.note_replay(LogIndex(u64::MAX));
         self.swap_versions()?;
 
         for _ in 0..ROUNDS {
@@ -82,8 +83,8 @@ impl<Old: App, New: App> Rehearsal<'_, Old, New> {
                 let of_old = Typed::<Old>::encode(&old_command(self.random.next_u64()));
                 self.apply_on_both(&of_old.map_err(|error| error.to_string())?)?;
 
-                let of_new = encode_for_upgrade::<New>(&new_command(self.random.next_u64()))?;
-                self.apply_on_both(&of_new)?;
+                let of_new = new_command(self.random.next_u64());
+                self.apply_on_both(&self.vet(&of_new)?)?;
             }
             self.swap_versions()?;
         }
@@ -91,7 +92,7 @@ impl<Old: App, New: App> Rehearsal<'_, Old, New> {
         self.new.raise_level();
         for _ in 0..ROUNDS {
             for _ in 0..=self.random.next_u64() % MAX_COMMANDS_PER_ROUND {
-                let command = encode_for_upgrade::<New>(&new_command(self.random.next_u64()))?;
+                let command = encode::<New>(&new_command(self.random.next_u64()))?;
                 let entry = self.next_entry();
                 self.new.apply(entry, &command)?;
             }
@@ -100,6 +101,24 @@ impl<Old: App, New: App> Rehearsal<'_, Old, New> {
             self.new.restart("its own snapshot", snapshot)?;
         }
         Ok(())
+    }
+
+    /// Encodes a command. Unless it waits for the new level, the old version must understand all of it.
+    fn vet(&self, command: &New::Command) -> Result<Bytes, String> {
+        let entry = encode::<New>(command)?;
+        if New::level_of(command) > self.old.level {
+            return Ok(entry);
+        }
+
+        // If the old version cannot decode it at all, applying it shows that.
+        let body = encode_checked::<New>(command).map_err(|error| error.to_string())?;
+        match self.old.steady.echo(&body).ok().and_then(|echo| echo::loss::<New::Command>(&body, &echo)) {
+            Some(field) => Err(format!(
+                "the command {} needs {field}, which the old version loses. Return the new level from `App::level_of`",
+                shown(&entry)
+            )),
+            None => Ok(entry),
+        }
     }
 
     fn next_entry(&mut self) -> (LogIndex, ClusterTime) {
@@ -201,8 +220,14 @@ impl<'a, A: App> Version<'a, A> {
         self.compare("a snapshot").map(|()| reply)
     }
 
-    fn snapshot(&mut self) -> Result<Bytes, String> {
-        self.steady.begin_snapshot().map_err(|flaw| format!("in {}, {flaw}", self.name))
+    fn snapshot(&self) -> Result<Bytes, String> {
+        match self.steady.read_back() {
+            Ok(Readable { bytes, changed: None }) => Ok(bytes),
+            Ok(Readable { changed: Some(field), .. }) => {
+                Err(format!("in {}, {field} comes back changed from a snapshot", self.name))
+            }
+            Err(flaw) => Err(format!("in {}, {flaw}", self.name)),
+        }
     }
 
     fn restart(&mut self, origin: &str, snapshot: Bytes) -> Result<(), String> {
@@ -226,16 +251,13 @@ impl<'a, A: App> Version<'a, A> {
     }
 }
 
-/// Encodes a command as a node does while the cluster is below the level of its program.
-fn encode_for_upgrade<A: App>(command: &A::Command) -> Result<Bytes, String> {
+fn encode<A: App>(command: &A::Command) -> Result<Bytes, String> {
     let encoded = encode_checked::<A>(command).map_err(|error| error.to_string())?;
     if let Some(field) = changed_field::<A>(command, &encoded) {
         return Err(format!("{field} of a command is changed by encoding and decoding"));
     }
 
-    let envelope = Envelope::Command { level: A::level_of(command), request: None };
-
-    Ok(format::command(&envelope, &append_defaults::<A::Command>(&encoded)))
+    Typed::<A>::encode(command).map_err(|error| error.to_string())
 }
 
 /// Stands for what a caller gets; `None` if the command was not applied.

@@ -2,7 +2,7 @@
 //!
 //! - `cluster`: the library's test cluster, with the requests of these tests. `trio`: three real nodes.
 //! - `machine`, `ledger`: the state machines of the tests, in memory and on disk.
-//! - `commands`, `reads`, `transfers`: each request is answered exactly once, and correctly.
+//! - `commands`, `reads`, `lease_reads`, `transfers`: each request is answered exactly once, and correctly.
 //! - `admission`, `serving`, `succession`: overload, and members that cannot answer. `slow_machines`: their cluster.
 //! - `random`: the same under hundreds of seeds of random faults.
 //! - `formation`, `membership`, `moved_members`: how a cluster forms, and how its members change (§4, rule 2).
@@ -17,7 +17,7 @@
 //! - `messages`: the encoding of messages between nodes (rule 11), and the rejection of invalid ones.
 //! - `node`, `connections`, `embedding`: `Node` with threads, sockets and files.
 //! - `typed`, `durable`, `durable_node`, `leadership`, `backup`, `traps`: what a program builds on a node.
-//! - `shapes`, `upgrades`, `loans`, `service_life`: an app through its types, versions, sizes and accidents; `apps` is their cluster.
+//! - `sound_programs`, `shapes`, `upgrades`, `loans`, `service_life`: an app through its types, versions, sizes and accidents; `apps` is their cluster.
 //! - `released_driver`: a driver that was written for an earlier release works as it did.
 //! - `test_cluster`: it finds the bugs that are planted in a machine.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test that fails may panic")]
@@ -27,6 +27,8 @@ mod example_counter;
 #[expect(dead_code, reason = "its `main` only prints the result")]
 #[path = "../../examples/nondeterminism.rs"]
 mod example_nondeterminism;
+#[path = "../../../../tests/compat/library/shapes.rs"]
+mod generated;
 #[path = "../../examples/redb_http/store.rs"]
 mod redb_store;
 
@@ -46,6 +48,7 @@ mod feature_level;
 mod formation;
 mod leader_changes;
 mod leadership;
+mod lease_reads;
 mod ledger;
 mod loans;
 mod long_commands;
@@ -70,6 +73,7 @@ mod slow_links;
 mod slow_machines;
 mod snapshot_ahead;
 mod snapshot_times;
+mod sound_programs;
 mod state_check;
 mod succession;
 mod test_cluster;

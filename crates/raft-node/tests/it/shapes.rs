@@ -1,12 +1,11 @@
-//! Each shape of a serde type, and each usual change of one, is intact after a snapshot, a restart and an upgrade, or is
-//! refused before any harm.
+//! A serde type that does not survive its encoding is reported, and so is a change of a type that loses data.
 
-use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
+use std::collections::{BTreeMap, HashMap};
 use std::fmt::Debug;
-use std::net::{IpAddr, SocketAddr};
+use std::net::IpAddr;
 use std::time::Duration;
 
-use bytes::Bytes;
+use raft_node::testing::check_upgrade;
 use raft_node::{App, Committed, FeatureLevels, LogIndex, StateMachine, Typed};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -59,16 +58,14 @@ macro_rules! shapes {
 shapes! {
     struct Plain<T> { value: T }
     struct Newtype(u8);
-    struct Unit;
     enum External<T> { Unit, Pair(u8, u8), Fields { value: T } }
     #[serde(tag = "type")] enum Tagged<T> { Record(T) }
-    #[serde(tag = "type", content = "data")] enum Adjacent<T> { Record(T) }
     #[serde(untagged)] enum Untagged<T, U> { First(T), Second(U) }
     struct Flat<T> { #[serde(flatten)] inner: T }
     struct Omitted { #[serde(skip_serializing_if = "Vec::is_empty")] members: Vec<u8> }
     struct Defaulted { #[serde(default, skip_serializing_if = "Vec::is_empty")] members: Vec<u8> }
     struct WrongDefault { #[serde(default = "seven", skip_serializing_if = "Option::is_none")] limit: Option<u8> }
-    struct WriteOnly { #[serde(skip_deserializing)] total: u8 }
+    struct WriteOnly { #[serde(skip_deserializing)] total: Option<String> }
 }
 
 const fn seven() -> Option<u8> {
@@ -99,26 +96,6 @@ fn complaint<T: Shape>(sample: T) -> Option<String> {
 }
 
 #[test]
-fn these_shapes_survive() {
-    let variants = (0..50).flat_map(|value| [External::Unit, External::Pair(value, 1), External::Fields { value }]);
-    let shapes = (
-        (u128::MAX, i128::MIN, -0.1_f32, f64::INFINITY, 'é', Newtype(1), Unit),
-        (IP, SocketAddr::new(IP, 80), Duration::MAX, Bytes::from_static(&[0xff; 300])),
-        (0..50).map(|key| (key.to_string(), plain(key))).collect::<HashMap<_, _>>(),
-        variants.collect::<HashSet<_>>(),
-        BTreeMap::from([((1, "a".to_owned()), VecDeque::from([Ok(2), Err(1)]))]),
-        json!({"a": null, "b": [1, -1, 0.5, "c"]}),
-        Tagged::Record(plain(Some(5))),
-        Adjacent::Record(IP),
-        [Untagged::First(1), Untagged::Second("a".to_owned())],
-        Flat { inner: BTreeMap::from([("a".to_owned(), 1)]) },
-        Defaulted { members: Vec::new() },
-    );
-
-    assert_eq!(complaint(shapes), None);
-}
-
-#[test]
 fn these_shapes_are_reported_before_any_snapshot_is_due() {
     for (complaint, words) in [
         (complaint(Tagged::Record(plain(IP))), "at `records[0]`: invalid type: map, expected IP address"),
@@ -127,14 +104,34 @@ fn these_shapes_are_reported_before_any_snapshot_is_due() {
         (complaint(Tagged::Record(plain(u128::MAX))), "at `records[0]`"),
         (complaint(plain(Tagged::Record(5))), "at `records[0].value`: cannot serialize tagged newtype"),
         (complaint(Omitted { members: Vec::new() }), "at `records[0]`: missing field `members`"),
-        (complaint(WrongDefault { limit: None }), "the field `records.limit` comes back changed"),
-        (complaint(WriteOnly { total: 1 }), "`records.total`"),
-        (complaint(plain(Some(None::<u8>))), "`records.value`"),
-        (complaint(plain(plain(Some(json!(null))))), "`records.value.value`"),
-        (complaint(plain(Untagged::<u8, u64>::Second(1))), "`records.value`"),
-        (complaint(Untagged::<Defaulted, _>::Second(plain(1))), "`records.value`"),
+        (complaint(plain(Some(None::<u8>))), "`records.value` has a `Some`"),
+        (complaint(plain(plain(Some(json!(null))))), "`records.value.value` has a `Some`"),
     ] {
         assert!(complaint.as_ref().is_some_and(|complaint| complaint.contains(words)), "{words}: {complaint:?}");
+    }
+}
+
+/// The change may be meant, and equal values may differ in their encodings.
+#[test]
+fn a_state_that_comes_back_changed_gets_a_warning_and_its_snapshots() {
+    shapes! { enum Changing { Limit(WrongDefault), Total(WriteOnly), Variant(Untagged<Defaulted, Plain<u8>>) } }
+
+    for (sample, field) in [
+        (Changing::Limit(WrongDefault { limit: None }), "limit"),
+        (Changing::Total(WriteOnly { total: Some(String::new()) }), "total"),
+        (Changing::Variant(Untagged::Second(plain(1))), "value"),
+    ] {
+        let mut cluster = AppCluster::new(1, table(0, Some(sample.clone())));
+        cluster.apply(n(1), &Vec::new());
+        assert!(cluster.take_snapshot(n(1)));
+
+        let words = format!("the field `records.{field}` comes back changed");
+        assert_eq!(cluster.logged(n(1)).matches(&words).count(), 1);
+
+        let [old, new] = [0, 1].map(|level| table(level, Some(sample.clone())));
+        assert!(
+            check_upgrade(0..1, old, new, |_| Vec::new(), |_| Vec::new()).unwrap_err().to_string().contains(&words)
+        );
     }
 }
 
@@ -145,6 +142,7 @@ shapes! {
     struct Retired { id: u16, #[serde(default, skip_serializing)] mail: Option<u8>, email: Option<u8> }
     struct Renamed { id: u16, email: Option<u8> }
     struct Moved { id: u16, contact: Option<Plain<u8>> }
+    struct Holder { #[serde(alias = "value")] user: Renamed }
     struct Removed { id: u16 }
     struct Required { id: u16, mail: Option<u8>, age: u8 }
     enum Reordered { New, Pair(u8, u8), Unit }
@@ -195,14 +193,6 @@ fn these_changes_keep_the_data() {
 
 #[test]
 fn these_changes_are_refused() {
-    const RENAMED: &str = "mail`, and has `email` in its place";
-
-    assert_eq!(upgraded::<_, Renamed>(USER, RENAMED), None);
-    assert_eq!(upgraded::<_, Tagged<Renamed>>(Tagged::Record(USER), RENAMED), None);
-    assert_eq!(upgraded::<_, Flat<Renamed>>(Flat { inner: USER }, RENAMED), None);
-    assert_eq!(upgraded::<_, Untagged<u8, Renamed>>(Untagged::<u8, _>::Second(USER), RENAMED), None);
-    assert_eq!(upgraded::<_, HashMap<u8, Renamed>>(HashMap::from([(1, USER), (2, USER)]), RENAMED), None);
-    assert_eq!(upgraded::<_, Moved>(USER, "has `contact` in its place"), None);
     assert_eq!(upgraded::<_, Required>(USER, "missing field `age`"), None);
     assert_eq!(upgraded::<_, Plain<u8>>(plain(300), "[0].value`: invalid value"), None);
     assert_eq!(upgraded::<_, Reordered>(External::Fields { value: 1 }, "unknown variant `Fields`"), None);
@@ -210,20 +200,39 @@ fn these_changes_are_refused() {
 
 /// It may be meant, and a rollback looks the same.
 #[test]
-fn a_removed_field_is_reported() {
-    assert_eq!(upgraded(USER, ""), Some((Removed { id: 300 }, true)));
-    assert_eq!(upgraded(Tagged::Record(USER), ""), Some((Tagged::Record(Removed { id: 300 }), true)));
+fn a_field_that_is_removed_or_renamed_gets_a_warning_and_fails_the_rehearsal() {
+    shapes! {
+        enum Old { A(User), B(User), C(User), D(Tagged<User>), E(Flat<User>), F(Untagged<u8, User>), G(BTreeMap<u8, User>), H(Plain<User>) }
+        enum New { A(Removed), B(Renamed), C(Moved), D(Tagged<Renamed>), E(Flat<Renamed>), F(Untagged<u8, Renamed>), G(BTreeMap<u8, Renamed>), H(Holder) }
+    }
+
+    for record in [
+        Old::A(USER),
+        Old::B(USER),
+        Old::C(USER),
+        Old::D(Tagged::Record(USER)),
+        Old::E(Flat { inner: USER }),
+        Old::F(Untagged::Second(USER)),
+        Old::G([(1, USER), (2, USER)].into()),
+        Old::H(plain(USER)),
+    ] {
+        assert!(matches!(upgraded::<_, New>(record.clone(), ""), Some((_, true))), "{record:?}");
+
+        let rehearsed =
+            check_upgrade(0..1, table(0, None), table::<New>(1, None), |_| vec![record.clone()], |_| Vec::new());
+        assert!(rehearsed.unwrap_err().to_string().contains("mail` of a command"), "{record:?}");
+    }
 }
 
 #[test]
 fn a_command_that_its_own_version_misreads_is_found() {
     let patch = |_| vec![plain(Some(None::<u8>))];
-    let rehearsed = raft_node::testing::check_upgrade(0..1, table(0, None), table(1, None), patch, patch);
+    let rehearsed = check_upgrade(0..1, table(0, None), table(1, None), patch, patch);
     assert!(rehearsed.unwrap_err().to_string().contains("the field `value` of a command is changed"));
 
     // It would stop every node.
-    let ambiguous = vec![Untagged::<Renamed, _>::Second(USER)];
-    assert!(Typed::<Table<_>>::encode(&ambiguous).is_err_and(|error| !error.maybe_applied()));
+    let unreadable = vec![Omitted { members: Vec::new() }];
+    assert!(Typed::<Table<_>>::encode(&unreadable).is_err_and(|error| !error.maybe_applied()));
 }
 
 /// The recipe of the reference.

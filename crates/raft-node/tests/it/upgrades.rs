@@ -5,13 +5,13 @@ use std::time::Duration;
 use raft_node::cluster::Trouble;
 use raft_node::driver::Request;
 use raft_node::testing::{ViolationKind, check_upgrade};
-use raft_node::{Answer, App, CallError, Committed, Failure, FeatureLevels, Node, Typed};
+use raft_node::{Answer, App, CallError, Committed, Failure, FeatureLevels, Node, NodeEvent, Typed};
 use serde::{Deserialize, Serialize};
 
 use crate::apps::AppCluster;
 use crate::cluster::n;
 use crate::node::TIMEOUT;
-use crate::trio::{Trio, eventually};
+use crate::trio::{Trio, eventually, freeze};
 
 #[derive(Default, Serialize, Deserialize)]
 struct Old {
@@ -86,6 +86,9 @@ impl<const MISTAKE: u8> App for New<MISTAKE> {
     }
 }
 
+/// The encoded verdict.
+const UNVETTED: &str = "\0";
+
 type Careless = New<FIELD_WITHOUT_LEVEL>;
 
 async fn upgrade(old: &mut Trio<Typed<Old>>, id: u64) -> Node<Typed<Careless>> {
@@ -118,17 +121,25 @@ async fn a_command_that_sets_a_new_field_waits_for_the_level() {
 }
 
 #[tokio::test]
-async fn an_old_node_that_was_away_stops_at_such_a_command() {
+async fn an_old_node_that_was_away_warns_of_such_a_command() {
     let mut old = old_cluster().await;
     let new = [upgrade(&mut old, 1).await, upgrade(&mut old, 2).await];
     old.stop(n(3)).await;
     assert_eq!(new[0].handle().call(order(100), TIMEOUT).await, Ok(100));
-    assert_eq!(new[0].handle().call(order(0), TIMEOUT).await, Ok(100));
+    assert_eq!(new[0].handle().call(order(70), TIMEOUT).await, Ok(170));
 
+    // It gets the command only once the test listens.
+    let frozen = [freeze(new[0].handle()).await, freeze(new[1].handle()).await];
     old.restart(n(3), Typed::default());
-    let ended = tokio::time::timeout(TIMEOUT, old.nodes.get_mut(&n(3)).unwrap().ended()).await;
-    let error = ended.unwrap().unwrap_err().to_string();
-    assert!(error.contains("needs the field `percent`"), "{error}");
+    let mut events = old.handle(n(3)).events();
+    drop(frozen);
+    eventually(async || matches!(events.recv().await, Ok(NodeEvent::FieldDropped { path, .. }) if path == "percent"))
+        .await;
+
+    // Even if its snapshot has the wrong sum, the majority's wins.
+    old.handle(n(3)).backup(old.path(n(3), "backup"), TIMEOUT).await.unwrap();
+    let last = upgrade(&mut old, 3).await;
+    eventually(async || last.handle().read(TIMEOUT, |typed| typed.app().charged).await == Ok(170)).await;
 }
 
 #[test]
@@ -144,7 +155,31 @@ fn a_command_goes_ahead_unvetted_only_if_the_upgraded_nodes_are_a_majority() {
 
     cluster.rig.start(n(2));
     cluster.rig.run_for(Duration::from_secs(1));
-    assert_eq!(cluster.answer(question), Some(&Answer::Applied("".into())));
+    assert_eq!(cluster.answer(question), Some(&Answer::Applied(UNVETTED.into())));
+}
+
+#[test]
+fn only_one_command_waits_for_an_old_node_that_is_frozen() {
+    let mut cluster = AppCluster::new(3, Careless::default);
+    cluster.rig.crash(n(1));
+    cluster.rig.unannounced.insert((n(3), n(1)));
+    cluster.rig.start(n(1));
+    cluster.rig.settle();
+
+    let is_answered_at_once = |cluster: &mut AppCluster<_>| {
+        let question = cluster.submit(n(1), Request::Vet("any".into()));
+        let is_answered = cluster.answer(question).is_some();
+        cluster.rig.run_for(Duration::from_secs(3));
+        is_answered
+    };
+
+    cluster.rig.paused.insert(n(3));
+    assert!(!is_answered_at_once(&mut cluster));
+    assert!(is_answered_at_once(&mut cluster));
+
+    cluster.rig.paused.clear();
+    cluster.rig.run_for(Duration::from_secs(1));
+    assert!(!is_answered_at_once(&mut cluster));
 }
 
 #[test]
@@ -159,6 +194,7 @@ fn the_level_rises_only_if_the_upgraded_states_agree() {
     for id in careless.rig.ids() {
         assert_eq!(careless.ask(id, Request::Read), Answer::Failed(Failure::NoLeader));
         assert_eq!(careless.rig.replica(id).trouble(), Some(Trouble::StatesDiffer));
+        assert_eq!(careless.ask(id, Request::ReadForCopy), Answer::ReadReady);
     }
 
     let mut rolled_back = careless.restart_as(Old::default).unwrap();
@@ -168,13 +204,14 @@ fn the_level_rises_only_if_the_upgraded_states_agree() {
 }
 
 #[test]
-fn states_without_a_majority_are_not_read_until_nodes_are_rebuilt() {
+fn states_without_a_majority_raise_an_alarm_until_nodes_are_rebuilt() {
     // The first three starts differ, as after an upgrade without a new level.
     let starts = std::cell::Cell::new(3_u64);
     let mut cluster = AppCluster::new(3, move || Old { charged: starts.replace(starts.get().saturating_sub(1)) });
     let leader = cluster.rig.agreed_leader().unwrap();
     cluster.rig.run_for(Duration::from_secs(3));
-    assert_eq!(cluster.ask(leader, Request::Read), Answer::Failed(Failure::NoLeader));
+    assert!(cluster.logged(leader).contains("ALARM"));
+    assert_eq!(cluster.ask(leader, Request::Read), Answer::ReadReady);
 
     for id in cluster.rig.ids().into_iter().filter(|id| *id != leader) {
         cluster.rig.crash(id);

@@ -13,7 +13,7 @@ use tokio::sync::mpsc;
 use crate::disk::jobs::{MachineDone, MachineJob};
 use crate::disk::machine_worker::{MachineWorker, Progress, SnapshotFile};
 use crate::error::NodeError;
-use crate::machine::any_typed::{ReadBack, Task};
+use crate::machine::any_typed::{ReadBack, STACK_BYTES, Task};
 use crate::machine::durable::machine::MachineError;
 use crate::machine::panics::caught;
 
@@ -95,7 +95,7 @@ fn spawn(
     report: mpsc::Sender<MachineReport>,
     body: impl FnOnce(&mpsc::Sender<MachineReport>) -> Result<(), MachineError> + Send + 'static,
 ) -> io::Result<JoinHandle<()>> {
-    std::thread::Builder::new().name(name.to_owned()).spawn(move || {
+    std::thread::Builder::new().name(name.to_owned()).stack_size(STACK_BYTES).spawn(move || {
         let error = match caught(|| body(&report)) {
             Ok(Ok(())) => return,
             Ok(Err(error)) => error,

@@ -1,6 +1,10 @@
 //! The hashes of a value's fields, which show where two values differ. All records of a collection add to the same sums,
 //! so their number depends on the type, and not on the data.
 
+use std::collections::BTreeMap;
+
+use xxhash_rust::xxh3::xxh3_64_with_seed;
+
 /// Only a recursive type has more. Its deeper fields count for the ones above them.
 const MAX_FIELDS: usize = 4_096;
 
@@ -15,7 +19,11 @@ pub(crate) struct FieldSums(Vec<Field>);
 
 #[derive(Default)]
 struct Field {
+    /// A hash of its path, which is the same in all values.
+    place: u64,
     sum: u64,
+    /// How many `Some` within it are encoded like `None`.
+    empty_somes: u64,
     children: Vec<(&'static str, FieldNumber)>,
 }
 
@@ -32,20 +40,45 @@ impl FieldSums {
         }
 
         let new = FieldNumber(self.0.len());
-        self.0.get_mut(parent.0)?.children.push((name, new));
-        self.0.push(Field::default());
+        let parent = self.0.get_mut(parent.0)?;
+        parent.children.push((name, new));
+
+        let place = xxh3_64_with_seed(name.as_bytes(), parent.place);
+        self.0.push(Field { place, ..Field::default() });
         Some(new)
     }
 
-    pub(super) fn add(&mut self, field: FieldNumber, hash: u64) {
-        if let Some(Field { sum, .. }) = self.0.get_mut(field.0) {
-            *sum = sum.wrapping_add(hash);
+    pub(super) fn add(&mut self, field: FieldNumber, hash: u64, empty_somes: u64) {
+        if let Some(field) = self.0.get_mut(field.0) {
+            field.sum = field.sum.wrapping_add(hash);
+            field.empty_somes += empty_somes;
         }
     }
 
     /// Names the innermost field in which the two values differ, if they do.
     pub(crate) fn difference(&self, other: &Self) -> Option<String> {
-        if self.sum(Some(ROOT)) == other.sum(Some(ROOT)) {
+        self.innermost(other, |ours, theirs| ours.map(|field| field.sum) != theirs.map(|field| field.sum))
+    }
+
+    /// Names the innermost field that has a `Some` which is `None` in `copy`, if there is one.
+    pub(super) fn lost_some(&self, copy: &Self) -> Option<String> {
+        let count = |field: Option<&Field>| field.map_or(0, |field| field.empty_somes);
+        self.innermost(copy, |ours, theirs| count(ours) > count(theirs))
+    }
+
+    /// Whether some field has one sum in all of `ours`, and another one or none in all of `theirs`.
+    pub(super) fn always_differ(ours: impl Iterator<Item = Self>, theirs: impl Iterator<Item = Self>) -> bool {
+        let ours = steady_sums(ours);
+        let theirs = steady_sums(theirs);
+
+        ours.keys().chain(theirs.keys()).any(|place| match (ours.get(place), theirs.get(place)) {
+            (Some(None), Some(_)) | (Some(_), Some(None)) => false,
+            (ours, theirs) => ours != theirs,
+        })
+    }
+
+    fn innermost(&self, other: &Self, differ: impl Fn(Option<&Field>, Option<&Field>) -> bool) -> Option<String> {
+        if !differ(self.0.first(), other.0.first()) {
             return None;
         }
 
@@ -53,7 +86,7 @@ impl FieldSums {
         let mut parents = Some((ROOT, ROOT));
         while let Some((ours, theirs)) = parents {
             let mut names = self.children(ours).iter().chain(other.children(theirs)).map(|(name, _)| *name);
-            let differs = |name: &&str| self.sum(self.child(ours, name)) != other.sum(other.child(theirs, name));
+            let differs = |name: &&str| differ(self.field(ours, name), other.field(theirs, name));
             let Some(name) = names.find(differs) else { break };
 
             path.push(name);
@@ -71,7 +104,16 @@ impl FieldSums {
         self.children(parent).iter().find(|(known, _)| *known == name).map(|(_, child)| *child)
     }
 
-    fn sum(&self, field: Option<FieldNumber>) -> Option<u64> {
-        self.0.get(field?.0).map(|field| field.sum)
+    fn field(&self, parent: FieldNumber, name: &str) -> Option<&Field> {
+        self.0.get(self.child(parent, name)?.0)
     }
+}
+
+/// The sum of each field by its place; `None` if it varies.
+fn steady_sums(samples: impl Iterator<Item = FieldSums>) -> BTreeMap<u64, Option<u64>> {
+    let mut sums = BTreeMap::new();
+    for field in samples.flat_map(|sample| sample.0) {
+        sums.entry(field.place).or_insert(Some(field.sum)).take_if(|sum| *sum != field.sum);
+    }
+    sums
 }

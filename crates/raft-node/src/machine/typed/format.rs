@@ -14,6 +14,8 @@ use super::message_pack::Value;
 
 /// The second byte is the version.
 const MAGIC: [u8; 2] = [0xf7, 1];
+/// Ends a command that a later version has sent, and that no earlier one has vetted. MessagePack never begins with this byte.
+pub(crate) const UNVETTED: [u8; 4] = [0xc1; 4];
 /// A follower gets a reply in one frame, and sessions keep it.
 const MAX_REPLY_BYTES: usize = 4 << 20;
 /// With the longest numbers.
@@ -132,6 +134,10 @@ pub(super) fn begins_with(bytes: &[u8], value: &impl Serialize) -> bool {
     rmp_serde::encode::write_named(&mut Expected(bytes), value).is_ok()
 }
 
+pub(super) fn is_nil(value: &impl Serialize) -> bool {
+    begins_with(&[rmp::Marker::Null.to_u8()], value)
+}
+
 /// Fails at the first write that differs from these bytes.
 struct Expected<'a>(&'a [u8]);
 
@@ -154,10 +160,14 @@ impl Write for Expected<'_> {
 
 /// Bytes after the value are ignored. An error names the path of its field.
 pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
-    // Tracking the path is slow, so it is left to a second attempt.
-    let tracked = |_| serde_path_to_error::deserialize(&mut rmp_serde::Deserializer::from_read_ref(bytes));
+    rmp_serde::from_slice(bytes).or_else(|error| {
+        if matches!(error, rmp_serde::decode::Error::DepthLimitExceeded) {
+            return Err("it has more than 1,023 nested structs or collections".to_owned());
+        }
 
-    rmp_serde::from_slice(bytes).or_else(tracked).map_err(with_path)
+        // Tracking the path takes time and stack, so it is left to a second attempt.
+        serde_path_to_error::deserialize(&mut rmp_serde::Deserializer::from_read_ref(bytes)).map_err(with_path)
+    })
 }
 
 fn with_path<E: ToString>(error: serde_path_to_error::Error<E>) -> String {

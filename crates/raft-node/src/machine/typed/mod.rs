@@ -6,11 +6,13 @@
 //! | `format`, `message_pack` | commands and replies as bytes, and a walk through those |
 //! | `snapshot` | snapshots, and how they are read back |
 //! | `sessions` | the replicas' table of applied requests |
-//! | `unknown_fields` | what one version of the program would drop from the values of another |
+//! | `echo`, `dropped_fields` | what one version of the program loses from the values of another |
 //! | `state_hash`, `field_sums` | the hash of a serde value, and where two values differ |
 //! | `error` | why a call has no reply |
 
 mod app;
+mod dropped_fields;
+pub(crate) mod echo;
 mod error;
 mod field_sums;
 pub(crate) mod format;
@@ -18,14 +20,11 @@ mod message_pack;
 mod sessions;
 mod snapshot;
 pub(crate) mod state_hash;
-mod unknown_fields;
 
 use std::io;
 
 use bytes::{Bytes, BytesMut};
 use raft_core::{ClusterTime, LogIndex};
-use serde::Serialize;
-use serde::de::DeserializeOwned;
 
 pub use self::app::App;
 pub use self::error::CallError;
@@ -34,8 +33,7 @@ pub(crate) use self::format::describe;
 use self::format::{Envelope, Outcome, Request};
 use self::sessions::{Admission, Sessions};
 use self::snapshot::SnapshotHeader;
-pub(crate) use self::unknown_fields::append_defaults;
-use crate::machine::any_typed::{AnyTyped, Product, Purpose, Returned, Task};
+use crate::machine::any_typed::{AnyTyped, Product, Purpose, ReadBack, Returned, STACK_BYTES, Task};
 use crate::machine::committed::Committed;
 use crate::machine::feature_levels::FeatureLevels;
 use crate::machine::label::Label;
@@ -59,6 +57,8 @@ pub struct Typed<A> {
 
     // These are not a part of the replicated state.
     need: Option<Need>,
+    /// The end of the log at the start.
+    replay_end: LogIndex,
     dropped_fields: Vec<String>,
     reported_fields: usize,
 }
@@ -78,6 +78,7 @@ impl<A> Typed<A> {
             applied: LogIndex(0),
             level: 0,
             need: None,
+            replay_end: LogIndex(0),
             dropped_fields: Vec::new(),
             reported_fields: 0,
         }
@@ -138,16 +139,14 @@ impl<A: App> Typed<A> {
 
     fn run(&mut self, entry: Committed, body: &[u8]) -> Result<EncodedReply, String> {
         let index = entry.index;
-        let (command, dropped) = decode_whole::<A::Command>(body).map_err(|error| {
+        let command = format::decode(body).map_err(|error| {
             format!(
                 "the command at index {index} cannot be decoded: {error}; start a version of the program that knows it, and \
                  give new commands a level with `App::level_of`"
             )
         })?;
-        for path in dropped {
-            if self.dropped_fields.len() < MAX_DROPPED_FIELDS && !self.dropped_fields.contains(&path) {
-                self.dropped_fields.push(path);
-            }
+        if index <= self.replay_end || body.ends_with(&format::UNVETTED) {
+            self.note_dropped_fields(body, &command);
         }
 
         self.revision += 1;
@@ -158,22 +157,45 @@ impl<A: App> Typed<A> {
         })
     }
 
+    #[cold]
+    fn note_dropped_fields(&mut self, body: &[u8], command: &A::Command) {
+        for path in caught(|| dropped_fields::find(body, command)).unwrap_or_default() {
+            if self.dropped_fields.len() < MAX_DROPPED_FIELDS && !self.dropped_fields.contains(&path) {
+                self.dropped_fields.push(path);
+            }
+        }
+    }
+
+    pub(crate) fn read_back(&self) -> ReadBack {
+        snapshot::encode(&self.snapshot_header(), self.app()).run()
+    }
+
     fn snapshot_header(&self) -> SnapshotHeader {
         SnapshotHeader { revision: self.revision, applied: self.applied.0, sessions: self.sessions.to_stored() }
     }
 }
 
-/// Decodes what any version of the program has written. Also returns the paths of the fields that are dropped.
-fn decode_whole<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<(T, Vec<String>), String> {
-    let value = format::decode(bytes)?;
-    let dropped = unknown_fields::check(bytes, &value)?;
-    Ok((value, dropped))
+/// Decodes a state, and returns the paths of the fields that are dropped.
+///
+/// It has been read back on a large stack, and the thread that starts a node may have a small one.
+fn decode_state<A: App>(bytes: &[u8]) -> Result<(A, Vec<String>), String> {
+    let decode = || {
+        let app = format::decode(bytes)?;
+        let dropped = caught(|| dropped_fields::find(bytes, &app)).unwrap_or_default();
+        Ok((app, dropped))
+    };
+
+    let thread = std::thread::Builder::new().name("raft-restore".to_owned()).stack_size(STACK_BYTES);
+    std::thread::scope(|scope| match thread.spawn_scoped(scope, decode) {
+        Ok(decoding) => decoding.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
+        Err(_) => decode(),
+    })
 }
 
 /// In the log, a command that cannot be decoded would stop every node.
 pub(crate) fn encode_checked<A: App>(command: &A::Command) -> Result<Vec<u8>, CallError> {
     let encoded = format::encode(command).map_err(CallError::InvalidCommand)?;
-    decode_whole::<A::Command>(&encoded).map_err(CallError::InvalidCommand)?;
+    format::decode::<A::Command>(&encoded).map_err(CallError::InvalidCommand)?;
     Ok(encoded)
 }
 
@@ -245,7 +267,7 @@ impl<A: App> StateMachine for Typed<A> {
     }
 
     fn begin_snapshot(&mut self) -> Self::Snapshot {
-        snapshot::encode(&self.snapshot_header(), self.app()).run()
+        self.read_back().map(|readable| readable.bytes)
     }
 
     fn snapshot_chunk(&mut self, rest: &mut Self::Snapshot, budget_bytes: usize) -> Option<Bytes> {
@@ -263,7 +285,7 @@ impl<A: App> StateMachine for Typed<A> {
         chunks.for_each(|chunk| bytes.extend_from_slice(&chunk));
 
         let (header, state) = snapshot::split(&bytes).map_err(RestoreError::unreadable)?;
-        let (app, dropped_fields) = decode_whole(state).map_err(RestoreError::unreadable)?;
+        let (app, dropped_fields) = decode_state(state).map_err(RestoreError::unreadable)?;
 
         let sessions = Sessions::from_stored(header.sessions);
         Ok(Self {
@@ -285,6 +307,10 @@ impl<A: App> AnyTyped for Typed<A> {
             Purpose::Hash => {
                 Task::new(move || Returned { product: Product::Hash(state_hash::of(&(revision, &app))), app })
             }
+            Purpose::CheckedHash => Task::new(move || {
+                let hash = || Product::Hash(state_hash::of(&(revision, &app)));
+                Returned { product: snapshot::changing_field(&*app).map_or_else(hash, Product::Changing), app }
+            }),
             Purpose::Encode => {
                 let header = self.snapshot_header();
                 Task::new(move || Returned { product: Product::Encoded(snapshot::encode(&header, &*app)), app })
@@ -302,8 +328,12 @@ impl<A: App> AnyTyped for Typed<A> {
         product
     }
 
-    fn objection_to(&self, command: &[u8]) -> Option<String> {
-        caught(|| decode_whole::<A::Command>(command)).flatten().err()
+    fn echo(&self, command: &[u8]) -> Result<Vec<u8>, String> {
+        echo::of::<A::Command>(command)
+    }
+
+    fn note_replay(&mut self, last: LogIndex) {
+        self.replay_end = last;
     }
 
     fn take_dropped_fields(&mut self) -> Vec<String> {

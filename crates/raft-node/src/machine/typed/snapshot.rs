@@ -1,14 +1,22 @@
 //! The snapshots of a typed machine. Serde does not promise that a type can read what it writes, so each is read back.
 
+use std::ops::RangeInclusive;
+
 use bytes::Bytes;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::field_sums::FieldSums;
 use super::sessions::StoredSession;
+use super::state_hash::MAX_DEPTH;
 use super::{format, state_hash};
-use crate::machine::any_typed::{ReadBack, Task};
+use crate::machine::any_typed::{ReadBack, Readable, Task};
 use crate::machine::panics::caught;
+
+/// A type that is encoded differently each time may come back unchanged by chance: a map of two entries does so every other time.
+/// So a state is decoded this often, as far as that is within the bytes below.
+const COPIES: RangeInclusive<usize> = 2..=24;
+const COPIED_BYTES: usize = 1 << 20;
 
 /// The app's state follows it.
 #[derive(Debug, Serialize, Deserialize)]
@@ -20,11 +28,13 @@ pub(super) struct SnapshotHeader {
 
 /// Encodes a snapshot. The rest of the work does not need the app.
 pub(super) fn encode<A: Serialize + DeserializeOwned + 'static>(header: &SnapshotHeader, app: &A) -> Task<ReadBack> {
-    let encoded = format::snapshot(header, app);
-    let original = state_hash::by_field(app);
+    // First, because the encoder would overflow the stack.
+    let original =
+        state_hash::by_field_unless_too_deep(app).ok_or_else(|| format!("it has more than {MAX_DEPTH} nested values"));
+    let encoded = original.and_then(|original| Ok((format::snapshot(header, app)?, original)));
 
     Task::new(move || {
-        let checked = caught(|| read_back::<A>(encoded?, &original)).flatten();
+        let checked = encoded.and_then(|(bytes, original)| caught(|| read_back::<A>(bytes, &original)).flatten());
         checked.map_err(|flaw| {
             format!(
                 "the state does not survive encoding and decoding: {flaw}. Nothing is lost, but the log grows and backups \
@@ -34,14 +44,25 @@ pub(super) fn encode<A: Serialize + DeserializeOwned + 'static>(header: &Snapsho
     })
 }
 
-fn read_back<A: Serialize + DeserializeOwned>(encoded: Bytes, original: &FieldSums) -> ReadBack {
-    let (_, state) = split(&encoded)?;
-    let copy: A = format::decode(state)?;
+/// Any other change may be meant, or may be none: equal values can have different encodings.
+fn read_back<A: Serialize + DeserializeOwned>(bytes: Bytes, original: &FieldSums) -> ReadBack {
+    let (_, state) = split(&bytes)?;
+    let copy = state_hash::by_field(&format::decode::<A>(state)?);
 
-    match original.difference(&state_hash::by_field(&copy)) {
-        Some(field) => Err(format!("{field} comes back changed")),
-        None => Ok(encoded),
+    match original.lost_some(&copy) {
+        Some(field) => Err(format!("{field} has a `Some` that comes back as `None`")),
+        None => Ok(Readable { bytes, changed: original.difference(&copy) }),
     }
+}
+
+/// Names a field in which a copy of `app` has another hash, if there is one. Two sound replicas may then differ too.
+pub(super) fn changing_field<A: Serialize + DeserializeOwned>(app: &A) -> Option<String> {
+    let original = state_hash::by_field_unless_too_deep(app)?;
+    let encoded = format::encode(app).ok()?;
+
+    let count = (COPIED_BYTES / encoded.len().max(1)).clamp(*COPIES.start(), *COPIES.end());
+    let mut copies = (0..count).map_while(|_| caught(|| format::decode::<A>(&encoded)).flatten().ok());
+    copies.find_map(|copy| original.difference(&state_hash::by_field(&copy)))
 }
 
 pub(super) fn split(snapshot: &[u8]) -> Result<(SnapshotHeader, &[u8]), &'static str> {

@@ -11,11 +11,14 @@ use serde::ser::{self, Serializer};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::field_sums::{FieldNumber, FieldSums, ROOT};
+use super::format;
 
 /// So many values are hashed in some tens of milliseconds.
 const MAX_VALUES: usize = 1_000_000;
 /// So many bytes of a string count as a value.
 const BYTES_PER_VALUE: usize = 64;
+/// The decoder takes 1,023 nested structs or collections, and each may lie within a few options, newtypes and variants.
+pub(super) const MAX_DEPTH: u16 = 8_192;
 
 /// `None` if the value cannot be serialised.
 pub(super) fn of(value: &impl Serialize) -> Option<u128> {
@@ -33,12 +36,16 @@ pub(crate) fn with_list_order(value: &impl Serialize) -> Option<u128> {
 }
 
 pub(crate) fn by_field(value: &impl Serialize) -> FieldSums {
+    by_field_unless_too_deep(value).unwrap_or_else(FieldSums::new)
+}
+
+pub(super) fn by_field_unless_too_deep(value: &impl Serialize) -> Option<FieldSums> {
     let walk = Walk::new();
     let hash = walk.hash(value, Some(ROOT));
 
     let mut fields = walk.fields.into_inner();
-    fields.add(ROOT, hash.unwrap_or_default());
-    fields
+    fields.add(ROOT, hash.unwrap_or_default(), walk.empty_somes.get());
+    (!walk.is_too_deep.get()).then_some(fields)
 }
 
 /// What all parts of a value share while it is hashed.
@@ -46,15 +53,24 @@ struct Walk {
     values_left: Cell<usize>,
     does_order_count: bool,
     fields: RefCell<FieldSums>,
+    /// How many `Some` so far are encoded like `None`.
+    empty_somes: Cell<u64>,
+    is_too_deep: Cell<bool>,
 }
 
 impl Walk {
     fn new() -> Self {
-        Self { values_left: Cell::new(usize::MAX), does_order_count: false, fields: RefCell::new(FieldSums::new()) }
+        Self {
+            values_left: Cell::new(usize::MAX),
+            does_order_count: false,
+            fields: RefCell::new(FieldSums::new()),
+            empty_somes: Cell::new(0),
+            is_too_deep: Cell::new(false),
+        }
     }
 
     fn hash(&self, value: &impl Serialize, field: Option<FieldNumber>) -> Option<u64> {
-        Hasher { walk: self, field, is_list: false }.value(value).ok()
+        Hasher { walk: self, field, is_list: false, depth: 0 }.value(value).ok()
     }
 }
 
@@ -90,11 +106,18 @@ struct Hasher<'a> {
     field: Option<FieldNumber>,
     /// Whether the order of the value's items counts.
     is_list: bool,
+    depth: u16,
 }
 
 impl<'a> Hasher<'a> {
     fn value<T: Serialize + ?Sized>(self, value: &T) -> Hashed {
-        value.serialize(Self { is_list: self.walk.does_order_count && is_list::<T>(), ..self })
+        if self.depth == MAX_DEPTH {
+            self.walk.is_too_deep.set(true);
+            return Err(NoHash);
+        }
+
+        let is_list = self.walk.does_order_count && is_list::<T>();
+        value.serialize(Self { is_list, depth: self.depth + 1, ..self })
     }
 
     fn bytes(self, bytes: &[u8]) -> Hashed {
@@ -169,7 +192,15 @@ impl<'a> Serializer for Hasher<'a> {
     }
 
     fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Hashed {
-        self.serialize_newtype_variant("", 0, "Some", value)
+        let inner = self.value(value)?;
+
+        // Some texts have these hashes too, so the encoder has the last word.
+        let may_be_empty = [&b""[..], b"None"].iter().any(|empty| xxh3_64_with_seed(empty, 0) == inner);
+        if may_be_empty && format::is_nil(&value) {
+            self.walk.empty_somes.update(|count| count + 1);
+        }
+
+        Ok(pair(self.bytes(b"Some")?, inner))
     }
 
     fn serialize_unit_variant(self, _: &'static str, _: u32, variant: &'static str) -> Hashed {
@@ -260,12 +291,13 @@ impl Parts<'_> {
     }
 
     fn add_named(&mut self, name: &'static str, value: &(impl Serialize + ?Sized)) -> Result<(), NoHash> {
-        let fields = &self.hasher.walk.fields;
+        let Walk { fields, empty_somes, .. } = self.hasher.walk;
         let field = self.hasher.field.and_then(|parent| fields.borrow_mut().enter(parent, name));
 
+        let before = empty_somes.get();
         let hash = Hasher { field, ..self.hasher }.value(value)?;
         if let Some(field) = field {
-            fields.borrow_mut().add(field, hash);
+            fields.borrow_mut().add(field, hash, empty_somes.get() - before);
         }
 
         self.sum = self.sum.wrapping_add(pair(xxh3_64_with_seed(name.as_bytes(), 0), hash));

@@ -137,8 +137,8 @@ impl<M: StateMachine> Runner<M> for Durable {
     }
 
     fn begin_hash(&mut self, parts: &mut Parts<'_, M>) {
-        if self.mark == parts.shared.applied {
-            parts.reports.extend(self.hash.map(Report::Hash));
+        if self.mark == parts.shared.applied && self.hash.is_some() {
+            parts.reports.push(Report::Hash(self.hash));
         }
     }
 

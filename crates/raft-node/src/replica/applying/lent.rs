@@ -6,11 +6,12 @@
 
 use std::time::Duration;
 
+use bytes::Bytes;
 use raft_core::{Instant, LogIndex, LogPosition};
 
 use super::runner::{Hashes, Parts, Report, Runner};
 use crate::disk::jobs::{MachineDone, MachineJob, SnapshotDone};
-use crate::machine::any_typed::{AnyTyped, Product, Purpose, ReadBack, Returned};
+use crate::machine::any_typed::{AnyTyped, Product, Purpose, ReadBack, Readable, Returned};
 use crate::machine::{Need, StateMachine};
 use crate::observe::event::NodeEvent;
 use crate::replica::snapshot::Snapshots;
@@ -28,6 +29,8 @@ pub(in crate::replica) struct Lent<M> {
     has_threads: bool,
     /// The state is at the compared index, and must stay there.
     is_hash_due: bool,
+    /// A state has come back changed, so different hashes would prove nothing.
+    is_changing: bool,
     /// The index of the state that is being encoded or read back, and when that began.
     encoding: Option<(LogIndex, Instant)>,
     /// The last state that was encoded, if it has not survived, and why.
@@ -45,6 +48,10 @@ impl<M: StateMachine> Runner<M> for Lent<M> {
         !self.is_hash_due
     }
 
+    fn echo(&self, machine: &mut M, command: Bytes) -> Result<Bytes, String> {
+        typed(machine).echo(&command).map(Bytes::from)
+    }
+
     /// Begins the loan that is due, if any.
     fn advance(&mut self, parts: &mut Parts<'_, M>) {
         for path in typed(parts.machine).take_dropped_fields() {
@@ -58,7 +65,8 @@ impl<M: StateMachine> Runner<M> for Lent<M> {
 
         let is_hash_due = std::mem::take(&mut self.is_hash_due);
         if is_hash_due && parts.state_check.is_at_compared_index(shared) && !shared.is_stopping {
-            self.lend(parts, Purpose::Hash);
+            let purpose = if parts.state_check.has_differed() { Purpose::CheckedHash } else { Purpose::Hash };
+            self.lend(parts, purpose);
         } else if self.encoding.is_none() && (parts.snapshots.await_if_due(shared) || self.is_trial_due(parts)) {
             self.encoding = Some((shared.applied, shared.now));
             self.tried_revision = parts.machine.revision();
@@ -80,8 +88,12 @@ impl<M: StateMachine> Runner<M> for Lent<M> {
         Hashes::OfOneVersion
     }
 
-    fn begin_hash(&mut self, _: &mut Parts<'_, M>) {
-        self.is_hash_due = true;
+    fn begin_hash(&mut self, parts: &mut Parts<'_, M>) {
+        if self.is_changing {
+            parts.reports.push(Report::Hash(None));
+        } else {
+            self.is_hash_due = true;
+        }
     }
 
     fn snapshot_flaw(&self) -> Option<(LogIndex, &str)> {
@@ -102,6 +114,7 @@ impl<M: StateMachine> Lent<M> {
         Self {
             has_threads,
             is_hash_due: false,
+            is_changing: false,
             encoding: None,
             flaw: None,
             tried_revision: 0,
@@ -141,12 +154,10 @@ impl<M: StateMachine> Lent<M> {
         parts.shared.apply_lag.excuse(since..now);
 
         match typed(parts.machine).take_back(returned) {
-            Product::Hash(hash) => {
-                self.is_hash_due = false;
-                parts.state_check.rest_until(now.after(now.since(since) * REST_FACTOR));
-                if parts.state_check.is_at_compared_index(parts.shared) {
-                    parts.reports.extend(hash.map(Report::Hash));
-                }
+            Product::Hash(hash) => self.handle_hash(parts, hash, since),
+            Product::Changing(what) => {
+                self.note_changing(parts, what);
+                self.handle_hash(parts, None, since);
             }
             Product::Encoded(task) if self.has_threads => parts.shared.machine_jobs.push(MachineJob::ReadBack(task)),
             Product::Encoded(task) => self.handle_read_back(parts, task.run()),
@@ -158,6 +169,22 @@ impl<M: StateMachine> Lent<M> {
         }
     }
 
+    fn handle_hash(&mut self, parts: &mut Parts<'_, M>, hash: Option<u128>, began: Instant) {
+        let now = parts.shared.now;
+        self.is_hash_due = false;
+        parts.state_check.rest_until(now.after(now.since(began) * REST_FACTOR));
+
+        if parts.state_check.is_at_compared_index(parts.shared) {
+            parts.reports.push(Report::Hash(hash));
+        }
+    }
+
+    fn note_changing(&mut self, parts: &mut Parts<'_, M>, what: String) {
+        if !std::mem::replace(&mut self.is_changing, true) {
+            parts.shared.events.push(NodeEvent::StateChanges { what });
+        }
+    }
+
     fn handle_read_back(&mut self, parts: &mut Parts<'_, M>, result: ReadBack) {
         let Some((index, began)) = self.encoding.take() else { return };
         let now = parts.shared.now;
@@ -165,9 +192,13 @@ impl<M: StateMachine> Lent<M> {
         let was_sound = self.flaw.take().is_none();
 
         match result {
-            Ok(encoded) => {
-                self.size_bytes = Some(encoded.len() as u64);
-                parts.snapshots.handle_encoded(encoded);
+            Ok(Readable { bytes, changed }) => {
+                if let Some(what) = changed {
+                    self.note_changing(parts, what);
+                }
+
+                self.size_bytes = Some(bytes.len() as u64);
+                parts.snapshots.handle_encoded(bytes);
             }
             Err(reason) => {
                 self.flaw = Some((index, reason.clone()));

@@ -17,10 +17,13 @@ mod lent;
 mod runner;
 mod snapshots;
 
+use bytes::Bytes;
+
 use self::durable::Durable;
 use self::lent::Lent;
 use self::runner::{Inline, Parts, Report, Runner};
 use super::Replica;
+use super::shared::Shared;
 use crate::disk::jobs::{MachineDone, Resumption};
 use crate::error::StartError;
 use crate::machine::StateMachine;
@@ -36,8 +39,11 @@ pub(super) enum AnyRunner<M> {
 
 impl<M: StateMachine> AnyRunner<M> {
     /// The runner for a machine in memory.
-    pub(super) fn in_memory(machine: &mut M, has_threads: bool) -> Self {
-        if machine.typed().is_some() { Self::Lent(Lent::new(has_threads)) } else { Self::Inline(Inline) }
+    pub(super) fn in_memory(machine: &mut M, shared: &Shared, has_threads: bool) -> Self {
+        let Some(typed) = machine.typed() else { return Self::Inline(Inline) };
+
+        typed.note_replay(shared.raft().map(|raft| raft.log().last_index()).unwrap_or_default());
+        Self::Lent(Lent::new(has_threads))
     }
 
     fn as_dyn(&self) -> &dyn Runner<M> {
@@ -64,7 +70,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     /// If that state is lost, and no other member can supply it.
     pub(crate) fn start_runner(&mut self, resumption: Option<Resumption>, has_threads: bool) -> Result<(), StartError> {
         let Some(Resumption { last, hash, checkpoint }) = resumption else {
-            self.runner = AnyRunner::in_memory(&mut self.machine, has_threads);
+            self.runner = AnyRunner::in_memory(&mut self.machine, &self.shared, has_threads);
             return Ok(());
         };
 
@@ -92,6 +98,10 @@ impl<M: StateMachine, W> Replica<M, W> {
     pub(super) fn handle_machine_done(&mut self, done: MachineDone) {
         self.run(|runner, parts| runner.handle_done(parts, done));
         self.settle();
+    }
+
+    pub(super) fn echo(&mut self, command: Bytes) -> Result<Bytes, String> {
+        self.runner.as_dyn().echo(&mut self.machine, command)
     }
 
     /// Lets the runner work, and handles what it reports.

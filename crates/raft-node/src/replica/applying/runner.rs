@@ -24,8 +24,8 @@ pub(super) struct Parts<'a, M: StateMachine> {
 
 /// What a runner leaves to the rest of the replica.
 pub(super) enum Report<M> {
-    /// The hash of the state at the compared index.
-    Hash(u128),
+    /// The hash of the state at the compared index, or that it has none.
+    Hash(Option<u128>),
     Snapshot(SnapshotDone<M>),
     /// The machine now has the state of a leader's snapshot.
     Restored(Snapshot),
@@ -73,6 +73,11 @@ pub(super) trait Runner<M: StateMachine> {
         reply.map_or(Applied::Partly, Applied::Here)
     }
 
+    /// `command` as this version of the program understands it, or why it cannot decode it.
+    fn echo(&self, _machine: &mut M, command: Bytes) -> Result<Bytes, String> {
+        Ok(command)
+    }
+
     /// Begins the work that is due, such as a snapshot.
     fn advance(&mut self, parts: &mut Parts<'_, M>) {
         parts.snapshots.begin_if_due(parts.shared, parts.machine);
@@ -91,7 +96,9 @@ pub(super) trait Runner<M: StateMachine> {
 
     /// Reports the hash of the present state, now or later.
     fn begin_hash(&mut self, parts: &mut Parts<'_, M>) {
-        parts.reports.extend(parts.machine.state_hash().map(Report::Hash));
+        if let hash @ Some(_) = parts.machine.state_hash() {
+            parts.reports.push(Report::Hash(hash));
+        }
     }
 
     // --- snapshots -----------------------------------------------------------------------------------------------

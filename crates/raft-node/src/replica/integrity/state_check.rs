@@ -13,8 +13,12 @@
 //!
 //! If states differ and no majority agrees on one, it is unknown which is right. That raises an alarm.
 //!
-//! The hash of a typed machine depends on the version of its program, so only members of one version compare theirs. If they differ
-//! without a majority, the cause is most likely that program. Their state is then *disputed*, and they serve no reads.
+//! The hash of a typed machine depends on the version of its program, so only members of one version compare theirs. It also
+//! depends on the encoding, which may differ for equal states. So a first difference only makes the members check that for the next
+//! round, and one whose state comes back changed has no hash.
+//!
+//! If upgraded members differ without a majority, the new version has most likely changed their data. Their state is then
+//! *disputed*, and they serve no reads.
 //!
 //! [`Input::StateLost`]: raft_core::Input::StateLost
 
@@ -23,6 +27,7 @@ use std::time::Duration;
 
 use raft_core::{Configuration, Instant, LogIndex, NodeId, PeerIdentity};
 
+use crate::messages::extension::Extension;
 use crate::messages::peer::PeerMessage;
 use crate::observe::event::NodeEvent;
 use crate::replica::shared::Shared;
@@ -41,6 +46,7 @@ pub(in crate::replica) struct StateCheck {
     rested_at: Instant,
     round: Option<Round>,
     is_disputed: bool,
+    has_differed: bool,
     /// The members that the last round did not find equal to the others.
     missed: BTreeSet<NodeId>,
 }
@@ -51,7 +57,11 @@ struct Round {
     index: LogIndex,
     /// The hash of each server that has sent one, this one included; at most one per member.
     hashes: BTreeMap<NodeId, u128>,
+    /// The servers whose state has no hash.
+    abstaining: BTreeSet<NodeId>,
     versions: Versions,
+    /// Whether different hashes prove different states.
+    is_conclusive: bool,
 }
 
 /// What the versions of a typed machine mean for a comparison.
@@ -83,6 +93,7 @@ impl StateCheck {
             rested_at: now,
             round: None,
             is_disputed: false,
+            has_differed: false,
             missed: BTreeSet::new(),
         }
     }
@@ -107,6 +118,11 @@ impl StateCheck {
         self.is_disputed
     }
 
+    /// Whether hashes have differed in the last comparison that had a result.
+    pub(in crate::replica) const fn has_differed(&self) -> bool {
+        self.has_differed
+    }
+
     /// Whether the last comparison missed this member, or found its state to differ.
     pub(in crate::replica) fn has_missed(&self, id: NodeId) -> bool {
         self.missed.contains(&id)
@@ -124,7 +140,10 @@ impl StateCheck {
 
     pub(in crate::replica) fn begin_round(&mut self, shared: &mut Shared, index: LogIndex, versions: Versions) {
         self.conclude(shared);
-        self.round = Some(Round { index, hashes: BTreeMap::new(), versions });
+
+        let is_conclusive = !versions.is_typed || self.has_differed;
+        self.round =
+            Some(Round { index, hashes: BTreeMap::new(), abstaining: BTreeSet::new(), versions, is_conclusive });
     }
 
     /// Whether a state at `index` is the one to compare.
@@ -141,14 +160,18 @@ impl StateCheck {
     }
 
     /// Sends the hash of this server's state to the other members.
-    pub(in crate::replica) fn send_hash(&mut self, shared: &mut Shared, hash: u128) -> Finding {
+    pub(in crate::replica) fn send_hash(&mut self, shared: &mut Shared, hash: Option<u128>) -> Finding {
         let (own, index) = (shared.id(), shared.applied);
         shared.counters.states_compared += 1;
 
         let members = shared.configuration().into_iter().flat_map(Configuration::members).map(|(id, _)| id);
         let peers: Vec<NodeId> = members.filter(|id| *id != own && self.is_compared_with(*id)).collect();
+        let message = match hash {
+            Some(hash) => PeerMessage::StateHash { index, hash },
+            None => Extension::NoStateHash { index: index.0 }.to_message(),
+        };
         for peer in peers {
-            shared.send(peer, PeerMessage::StateHash { index, hash });
+            shared.send(peer, message.clone());
         }
 
         self.note_hash(shared, own, hash)
@@ -163,7 +186,7 @@ impl StateCheck {
         shared: &mut Shared,
         from: PeerIdentity,
         index: LogIndex,
-        hash: u128,
+        hash: Option<u128>,
     ) -> Finding {
         if self.compares_at(index) && shared.is_member(from) && self.is_compared_with(from.id) {
             self.note_hash(shared, from.id, hash)
@@ -172,13 +195,17 @@ impl StateCheck {
         }
     }
 
-    fn note_hash(&mut self, shared: &mut Shared, id: NodeId, hash: u128) -> Finding {
+    fn note_hash(&mut self, shared: &mut Shared, id: NodeId, hash: Option<u128>) -> Finding {
         let (Some(configuration), Some(round)) = (shared.configuration(), &mut self.round) else {
             return Finding::Pending;
         };
-        round.hashes.insert(id, hash);
+        match hash {
+            Some(hash) => _ = round.hashes.insert(id, hash),
+            None => _ = round.abstaining.insert(id),
+        }
+
         let (own, agreed) = (round.hashes.get(&shared.id()), round.agreed(configuration));
-        if own.zip(agreed).is_some_and(|(own, agreed)| *own != agreed) {
+        if round.is_conclusive && own.zip(agreed).is_some_and(|(own, agreed)| *own != agreed) {
             return Finding::Diverges(round.index);
         }
         if !round.is_complete(configuration) {
@@ -191,15 +218,20 @@ impl StateCheck {
 
     /// Logs the result of the round. A round with missing members ends when the next one begins.
     fn conclude(&mut self, shared: &mut Shared) {
-        if let Some(round) = self.round.take()
-            && let Some(configuration) = shared.configuration()
-        {
-            self.missed = round.missed(configuration);
-            self.is_disputed = round.is_disputed(configuration).unwrap_or(self.is_disputed);
+        let (Some(round), Some(configuration)) = (self.round.take(), shared.configuration()) else { return };
+        self.missed = round.missed(configuration);
 
-            let conclusion = round.conclusion(configuration);
-            shared.events.extend(conclusion);
+        let differs = round.differs();
+        if differs || round.is_complete(configuration) || round.agreed(configuration).is_some() {
+            self.has_differed = differs;
         }
+        if differs && !round.is_conclusive {
+            return self.hurry();
+        }
+
+        self.is_disputed = round.is_disputed(configuration).unwrap_or(self.is_disputed);
+        let conclusion = round.conclusion(configuration);
+        shared.events.extend(conclusion);
     }
 
     /// Drops the current round: this server's state is wrong or being replaced, so its hash means nothing.
@@ -217,17 +249,17 @@ impl Round {
     }
 
     fn is_complete(&self, configuration: &Configuration) -> bool {
-        configuration.members().all(|(id, _)| self.hashes.contains_key(&id) || self.versions.others.contains(&id))
+        let has_answered = |id| self.hashes.contains_key(&id) || self.abstaining.contains(&id);
+        configuration.members().all(|(id, _)| has_answered(id) || self.versions.others.contains(&id))
     }
 
     /// `None` if too few hashes have arrived to know.
     fn is_disputed(&self, configuration: &Configuration) -> Option<bool> {
-        if !self.versions.is_typed || self.agreed(configuration).is_some() {
+        if !self.versions.is_upgrade || self.agreed(configuration).is_some() {
             return Some(false);
         }
 
-        // Outside an upgrade, a member that is away may yet make a majority.
-        let is_decided = self.is_complete(configuration) || (self.versions.is_upgrade && self.differs());
+        let is_decided = self.is_complete(configuration) || self.differs();
         is_decided.then(|| self.differs())
     }
 
@@ -235,11 +267,11 @@ impl Round {
         self.hashes.values().collect::<BTreeSet<_>>().len() > 1
     }
 
-    /// The members that sent no hash, or, where hashes differ, not that of the majority.
+    /// The members that did not answer, or, where hashes differ, not that of the majority.
     fn missed(&self, configuration: &Configuration) -> BTreeSet<NodeId> {
         let (differs, agreed) = (self.differs(), self.agreed(configuration));
         let is_missed = |id: &NodeId| self.hashes.get(id).is_none_or(|hash| differs && agreed != Some(*hash));
-        configuration.members().map(|(id, _)| id).filter(is_missed).collect()
+        configuration.members().map(|(id, _)| id).filter(|id| is_missed(id) && !self.abstaining.contains(id)).collect()
     }
 
     /// The event for the operator; `None` if all states are equal.

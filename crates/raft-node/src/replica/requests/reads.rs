@@ -25,6 +25,11 @@ impl Reads {
         self.waiting.push(request);
     }
 
+    /// Admits a read whose read index is known.
+    pub(in crate::replica) fn admit_at(&mut self, request: RequestId, index: LogIndex) {
+        self.indexed.entry(index).or_default().push(request);
+    }
+
     pub(in crate::replica) fn admit_local(&mut self, request: RequestId, revision: u64) {
         self.local.entry(revision).or_default().push(request);
     }

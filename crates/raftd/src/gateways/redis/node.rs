@@ -86,7 +86,7 @@ impl RedisNode {
     }
 
     async fn read_state<T: Send + 'static>(&self, read: fn(&State) -> T) -> Option<T> {
-        let result = self.handle()?.read(TIMEOUT, move |machine| read(machine.redis())).await;
+        let result = self.handle()?.read_confirmed(TIMEOUT, move |machine| read(machine.redis())).await;
         self.or_log("confirm the reads", result)
     }
 

@@ -33,7 +33,7 @@ impl<'a> Access<'a> {
         let node =
             cluster.node().ok_or_else(|| Failure::unavailable("this node is starting; retry, or use another node"))?;
         let (user, identity) = log_in(headers, caller, clients).await?;
-        let reading = node.read(clients.local.timeout, move |machine| {
+        let reading = node.read_confirmed(clients.local.timeout, move |machine| {
             let auth = machine.store().auth();
             auth.check(identity, Right::User)?;
             Ok((auth.readable(identity), machine.redis().read_only_draft()))
