@@ -14,6 +14,8 @@ use super::message_pack::Value;
 
 /// The second byte is the version.
 const MAGIC: [u8; 2] = [0xf7, 1];
+/// The beginning of nearly every reply: [`Outcome::Applied`].
+const APPLIED: [u8; 3] = [MAGIC[0], MAGIC[1], 0];
 /// Ends a command that a later version has sent, and that no earlier one has vetted. MessagePack never begins with this byte.
 pub(crate) const UNVETTED: [u8; 4] = [0xc1; 4];
 /// A follower gets a reply in one frame, and sessions keep it.
@@ -77,7 +79,7 @@ impl EncodedReply {
     }
 
     pub(super) fn applied(reply: &impl Serialize) -> Self {
-        let reason = match encode_onto(begin(SmallVec::new(), &Outcome::Applied), reply) {
+        let reason = match encode_onto(SmallVec::from_slice(&APPLIED), reply) {
             Ok(bytes) if bytes.len() <= MAX_REPLY_BYTES => return Self(bytes),
             Ok(bytes) => {
                 format!("it has {} bytes, and the limit is {MAX_REPLY_BYTES}; read large results instead", bytes.len())

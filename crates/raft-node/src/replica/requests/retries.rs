@@ -6,11 +6,12 @@ use std::collections::hash_map::Entry;
 use bytes::Bytes;
 
 use super::ticket::{QueuedCommand, Ticket};
+use crate::machine::label::Label;
 use crate::replica::shared::pending::RequestId;
 
 /// The commands in progress, by session and sequence. Nothing depends on their order.
 #[derive(Debug, Default)]
-pub(super) struct Retries(HashMap<(u64, u64), Original>);
+pub(super) struct Retries(HashMap<u128, Original>);
 
 #[derive(Debug)]
 struct Original {
@@ -23,9 +24,9 @@ impl Retries {
     /// Returns whether `command` has joined its original. Otherwise it may be the original of later copies.
     pub(super) fn join(&mut self, command: &QueuedCommand) -> bool {
         let Ticket { request, label, .. } = command.ticket;
-        let Some(sequence) = label.sequence else { return false };
+        let Some(key) = key_of(label) else { return false };
 
-        match self.0.entry((label.session, sequence)) {
+        match self.0.entry(key) {
             Entry::Vacant(vacant) => {
                 vacant.insert(Original { request, command: command.command.clone(), copies: Vec::new() });
                 false
@@ -41,9 +42,9 @@ impl Retries {
 
     /// Forgets a command that is answered, and returns its copies.
     pub(super) fn take_copies(&mut self, ticket: &Ticket) -> Vec<RequestId> {
-        let Some(sequence) = ticket.label.sequence else { return Vec::new() };
+        let Some(key) = key_of(ticket.label) else { return Vec::new() };
 
-        match self.0.entry((ticket.label.session, sequence)) {
+        match self.0.entry(key) {
             Entry::Occupied(original) if original.get().request == ticket.request => original.remove().copies,
             Entry::Occupied(_) | Entry::Vacant(_) => Vec::new(),
         }
@@ -54,4 +55,9 @@ impl Retries {
             original.copies.retain(|copy| is_pending(*copy));
         }
     }
+}
+
+/// One number is hashed faster than two.
+fn key_of(label: Label) -> Option<u128> {
+    Some(u128::from(label.session) << 64 | u128::from(label.sequence?))
 }
