@@ -44,7 +44,7 @@ pub trait AnyTyped {
 #[derive(Debug)]
 pub enum Purpose {
     Hash,
-    /// The same, unless a copy of it has another hash.
+    /// The same, and its copies are hashed too.
     CheckedHash,
     Encode,
     /// It was restored, and takes over from the app in this machine.
@@ -61,8 +61,11 @@ pub struct Returned {
 #[derive(Debug)]
 pub enum Product {
     Hash(Option<u128>),
-    /// A copy of the app differs from it in this field.
-    Changing(String),
+    /// A copy of the app differs from it. There is a `hash` if all copies have the same.
+    Changing {
+        what: String,
+        hash: Option<u128>,
+    },
     /// The bytes of a snapshot can only be had by reading them back.
     Encoded(Task<ReadBack>),
     TakenOver,

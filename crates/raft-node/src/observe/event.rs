@@ -300,7 +300,7 @@ pub enum NodeEvent {
         /// Their number.
         refused: u64,
     },
-    /// The state of an [`App`](crate::App) is encoded differently after a snapshot. From now on, it is compared with no other.
+    /// The state of an [`App`](crate::App) is encoded differently after a snapshot. So a replica that diverges may go unnoticed.
     #[non_exhaustive]
     StateChanges {
         /// Names the field, in words.
@@ -457,15 +457,15 @@ fn write_differing_states(
 fn write_dropped_field(f: &mut std::fmt::Formatter<'_>, path: &str) -> std::fmt::Result {
     write!(
         f,
-        "dropping the data in the field `{path}`, which this version of the program does not know; if that is a mistake, \
-         start the other version before this node takes a snapshot"
+        "dropping the data in the field `{path}`, which this version of the program does not know; that is harmless if \
+         the field is removed on purpose, or is new and at its default; otherwise start the other version before this node takes a snapshot"
     )
 }
 
 fn write_changing_state(f: &mut std::fmt::Formatter<'_>, what: &str) -> std::fmt::Result {
     write!(
         f,
-        "{what} comes back changed from a snapshot, so this node no longer compares its state with the others; if `apply` \
+        "{what} comes back changed from a snapshot, so a replica that diverges may go unnoticed; if `apply` \
          depends on what has changed, correct that type"
     )
 }

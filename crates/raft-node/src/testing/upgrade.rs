@@ -14,10 +14,10 @@ use serde::de::DeserializeOwned;
 
 use super::oracle::shown;
 use super::violation::{Violation, ViolationKind};
-use crate::machine::any_typed::{AnyTyped, Readable};
+use crate::machine::any_typed::AnyTyped;
 use crate::machine::panics::caught;
 use crate::machine::typed::format;
-use crate::machine::typed::{App, Typed, changed_field, echo, encode_checked, state_hash};
+use crate::machine::typed::{App, Typed, echo, encode_checked, state_hash};
 use crate::machine::{Need, StateMachine};
 
 /// Each phase of a run has so many rounds, with a restart after each.
@@ -220,14 +220,8 @@ impl<'a, A: App> Version<'a, A> {
         self.compare("a snapshot").map(|()| reply)
     }
 
-    fn snapshot(&self) -> Result<Bytes, String> {
-        match self.steady.read_back() {
-            Ok(Readable { bytes, changed: None }) => Ok(bytes),
-            Ok(Readable { changed: Some(field), .. }) => {
-                Err(format!("in {}, {field} comes back changed from a snapshot", self.name))
-            }
-            Err(flaw) => Err(format!("in {}, {flaw}", self.name)),
-        }
+    fn snapshot(&mut self) -> Result<Bytes, String> {
+        self.steady.begin_snapshot().map_err(|flaw| format!("in {}, {flaw}", self.name))
     }
 
     fn restart(&mut self, origin: &str, snapshot: Bytes) -> Result<(), String> {
@@ -240,8 +234,9 @@ impl<'a, A: App> Version<'a, A> {
     }
 
     fn compare(&self, origin: &str) -> Result<(), String> {
-        let fields = state_hash::by_field(self.steady.app());
-        let Some(field) = fields.difference(&state_hash::by_field(self.restarted.app())) else { return Ok(()) };
+        // What no snapshot keeps does not count.
+        let steady = format::encode(self.steady.app())?;
+        let Some(field) = echo::loss::<A>(&steady, &format::encode(self.restarted.app())?) else { return Ok(()) };
 
         Err(format!(
             "two nodes of {} differ in {field} if one has applied the whole log, and the other has started from {origin}. \
@@ -253,7 +248,8 @@ impl<'a, A: App> Version<'a, A> {
 
 fn encode<A: App>(command: &A::Command) -> Result<Bytes, String> {
     let encoded = encode_checked::<A>(command).map_err(|error| error.to_string())?;
-    if let Some(field) = changed_field::<A>(command, &encoded) {
+    let copy: A::Command = format::decode(&encoded)?;
+    if let Some(field) = state_hash::by_field(command).lost_some(&state_hash::by_field(&copy)) {
         return Err(format!("{field} of a command is changed by encoding and decoding"));
     }
 

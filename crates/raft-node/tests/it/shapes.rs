@@ -127,11 +127,6 @@ fn a_state_that_comes_back_changed_gets_a_warning_and_its_snapshots() {
 
         let words = format!("the field `records.{field}` comes back changed");
         assert_eq!(cluster.logged(n(1)).matches(&words).count(), 1);
-
-        let [old, new] = [0, 1].map(|level| table(level, Some(sample.clone())));
-        assert!(
-            check_upgrade(0..1, old, new, |_| Vec::new(), |_| Vec::new()).unwrap_err().to_string().contains(&words)
-        );
     }
 }
 
@@ -202,8 +197,8 @@ fn these_changes_are_refused() {
 #[test]
 fn a_field_that_is_removed_or_renamed_gets_a_warning_and_fails_the_rehearsal() {
     shapes! {
-        enum Old { A(User), B(User), C(User), D(Tagged<User>), E(Flat<User>), F(Untagged<u8, User>), G(BTreeMap<u8, User>), H(Plain<User>) }
-        enum New { A(Removed), B(Renamed), C(Moved), D(Tagged<Renamed>), E(Flat<Renamed>), F(Untagged<u8, Renamed>), G(BTreeMap<u8, Renamed>), H(Holder) }
+        enum Old { A(User), B(User), C(User), D(Tagged<User>), E(Flat<User>), F(Untagged<u8, User>), G(BTreeMap<u8, User>), H(Plain<User>), I(User, User) }
+        enum New { A(Removed), B(Renamed), C(Moved), D(Tagged<Renamed>), E(Flat<Renamed>), F(Untagged<u8, Renamed>), G(BTreeMap<u8, Renamed>), H(Holder), I(User, Renamed) }
     }
 
     for record in [
@@ -215,13 +210,27 @@ fn a_field_that_is_removed_or_renamed_gets_a_warning_and_fails_the_rehearsal() {
         Old::F(Untagged::Second(USER)),
         Old::G([(1, USER), (2, USER)].into()),
         Old::H(plain(USER)),
+        Old::I(User { mail: Some(2), ..USER }, USER),
     ] {
         assert!(matches!(upgraded::<_, New>(record.clone(), ""), Some((_, true))), "{record:?}");
+
+        let mut old = AppCluster::new(1, table::<Old>(0, None));
+        old.apply(n(1), &vec![record.clone()]);
+        let at_the_same_level = old.restart_as(table::<New>(0, None)).unwrap();
+        assert!(at_the_same_level.logged(n(1)).contains("mail`, which this version"));
 
         let rehearsed =
             check_upgrade(0..1, table(0, None), table::<New>(1, None), |_| vec![record.clone()], |_| Vec::new());
         assert!(rehearsed.unwrap_err().to_string().contains("mail` of a command"), "{record:?}");
     }
+}
+
+#[test]
+fn a_field_that_an_old_node_sends_during_the_upgrade_gets_a_warning_too() {
+    let mut upgraded = Typed::new(table::<Renamed>(1, None)());
+    upgraded.apply(LogIndex(9), raft_core::ClusterTime(0), &Typed::<Table<User>>::encode(&vec![USER]).unwrap());
+
+    assert_eq!(upgraded.typed().unwrap().take_dropped_fields(), ["mail"]);
 }
 
 #[test]

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use raft_node::driver::Request;
+use raft_node::testing::check_upgrade;
 use raft_node::testing::guards::Guard;
 use raft_node::{Answer, App, Committed, FeatureLevels, Node, NodeEvent, Typed};
 use serde::{Deserialize, Serialize};
@@ -94,6 +95,14 @@ fn an_unchanged_program_runs_whatever_its_types_are() {
     assert!(programs.iter().filter(|values| values.len() > 3).count() > programs.len() / 2);
 
     programs.iter().for_each(assert_runs);
+}
+
+#[test]
+fn it_passes_the_rehearsal_of_an_upgrade() {
+    for values in (0..share(300).into()).map(values) {
+        let put = |random| Command::Put(0, values.get(&(random % 6)).cloned().unwrap_or(Shape::Unit));
+        check_upgrade(0..1, Store::default, || Store { level: 1, ..Store::default() }, put, put).unwrap();
+    }
 }
 
 /// Two of three replicas often agree on its order by chance, and so does a copy with its original.

@@ -46,6 +46,9 @@ struct New<const MISTAKE: u8> {
     #[serde(default)]
     orders: u64,
     charged: u64,
+    /// It makes the state come back changed from a snapshot, which must hide no mistake.
+    #[serde(skip_deserializing)]
+    is_warm: bool,
 }
 
 /// The default of the new field is not zero, and zero has a meaning.
@@ -72,6 +75,7 @@ impl<const MISTAKE: u8> App for New<MISTAKE> {
     type Reply = u64;
 
     fn apply(&mut self, NewCommand::Order { price, percent }: NewCommand, entry: Committed) -> u64 {
+        self.is_warm = true;
         self.orders += u64::from(entry.level >= 1 || MISTAKE == COUNTS_EARLY);
         self.charged += price * percent / 100 + u64::from(MISTAKE == CHARGES_MORE);
         self.charged

@@ -7,7 +7,7 @@
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use xxhash_rust::xxh3::xxh3_64_with_seed;
+use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use super::format;
 use super::message_pack::Value;
@@ -24,14 +24,20 @@ pub(super) fn find<T: Serialize + DeserializeOwned>(mut bytes: &[u8], decoded: &
     }
     let (Some(stored), Ok(again)) = (Value::take(&mut bytes), format::encode(decoded)) else { return Vec::new() };
 
-    let mut kept = Vec::new();
-    visit_fields(Value(&again), 0, &mut Vec::new(), &mut |place, _, _| kept.push(place));
-    kept.sort_unstable();
+    let before = sorted_fields(stored);
+    let kept = sorted_fields(Value(&again));
+    if before.iter().map(|(place, _)| place).eq(kept.iter().map(|(place, _)| place)) {
+        return Vec::new();
+    }
 
     let mut suspects = Vec::new();
     let mut dropped: Vec<Vec<&str>> = Vec::new();
     visit_fields(stored, 0, &mut Vec::new(), &mut |place, path, value| {
-        let has_vanished = !value.is_empty() && kept.binary_search(&place).is_err();
+        // Another variant may have a field of the same name.
+        let has_vanished = !value.is_empty()
+            && kept.binary_search(&(place, xxh3_64(value.0))).is_err()
+            && count_at(&kept, place) < count_at(&before, place);
+
         // One record speaks for all of its collection.
         let kind = (path.len(), path.last().copied());
         let is_new = || !suspects.contains(&kind) && !dropped.iter().any(|outer| path.starts_with(outer));
@@ -43,6 +49,19 @@ pub(super) fn find<T: Serialize + DeserializeOwned>(mut bytes: &[u8], decoded: &
     });
 
     dropped.iter().map(|path| format::printable(&path.join("."))).collect()
+}
+
+/// Hashes of the place and the value of each field.
+fn sorted_fields(whole: Value<'_>) -> Vec<(u64, u64)> {
+    let mut fields = Vec::new();
+    visit_fields(whole, 0, &mut Vec::new(), &mut |place, _, value| fields.push((place, xxh3_64(value.0))));
+
+    fields.sort_unstable();
+    fields
+}
+
+fn count_at(fields: &[(u64, u64)], place: u64) -> usize {
+    fields.partition_point(|field| field.0 <= place) - fields.partition_point(|field| field.0 < place)
 }
 
 /// Visits each field with a hash of its place, its path and its value. All items of a list have one place, as it may be a set.

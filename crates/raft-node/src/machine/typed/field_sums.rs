@@ -61,7 +61,7 @@ impl FieldSums {
     }
 
     /// Names the innermost field that has a `Some` which is `None` in `copy`, if there is one.
-    pub(super) fn lost_some(&self, copy: &Self) -> Option<String> {
+    pub(crate) fn lost_some(&self, copy: &Self) -> Option<String> {
         let count = |field: Option<&Field>| field.map_or(0, |field| field.empty_somes);
         self.innermost(copy, |ours, theirs| count(ours) > count(theirs))
     }

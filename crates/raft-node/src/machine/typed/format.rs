@@ -119,7 +119,7 @@ pub(crate) fn split<H: DeserializeOwned>(bytes: &[u8]) -> Option<(H, &[u8])> {
     postcard::take_from_bytes(bytes.strip_prefix(&MAGIC)?).ok()
 }
 
-pub(super) fn encode(value: &impl Serialize) -> Result<Vec<u8>, String> {
+pub(crate) fn encode(value: &impl Serialize) -> Result<Vec<u8>, String> {
     encode_onto(Vec::with_capacity(SMALL_VALUE_BYTES), value)
 }
 

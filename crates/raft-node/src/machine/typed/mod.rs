@@ -33,7 +33,7 @@ pub(crate) use self::format::describe;
 use self::format::{Envelope, Outcome, Request};
 use self::sessions::{Admission, Sessions};
 use self::snapshot::SnapshotHeader;
-use crate::machine::any_typed::{AnyTyped, Product, Purpose, ReadBack, Returned, STACK_BYTES, Task};
+use crate::machine::any_typed::{AnyTyped, Product, Purpose, Returned, STACK_BYTES, Task};
 use crate::machine::committed::Committed;
 use crate::machine::feature_levels::FeatureLevels;
 use crate::machine::label::Label;
@@ -145,7 +145,10 @@ impl<A: App> Typed<A> {
                  give new commands a level with `App::level_of`"
             )
         })?;
-        if index <= self.replay_end || body.ends_with(&format::UNVETTED) {
+
+        // Any other command is from this version, or has been vetted by it.
+        let is_upgrade = entry.level < self.feature_levels().supported;
+        if is_upgrade || index <= self.replay_end || body.ends_with(&format::UNVETTED) {
             self.note_dropped_fields(body, &command);
         }
 
@@ -164,10 +167,6 @@ impl<A: App> Typed<A> {
                 self.dropped_fields.push(path);
             }
         }
-    }
-
-    pub(crate) fn read_back(&self) -> ReadBack {
-        snapshot::encode(&self.snapshot_header(), self.app()).run()
     }
 
     fn snapshot_header(&self) -> SnapshotHeader {
@@ -267,7 +266,7 @@ impl<A: App> StateMachine for Typed<A> {
     }
 
     fn begin_snapshot(&mut self) -> Self::Snapshot {
-        self.read_back().map(|readable| readable.bytes)
+        snapshot::encode(&self.snapshot_header(), self.app()).run().map(|readable| readable.bytes)
     }
 
     fn snapshot_chunk(&mut self, rest: &mut Self::Snapshot, budget_bytes: usize) -> Option<Bytes> {
@@ -307,10 +306,9 @@ impl<A: App> AnyTyped for Typed<A> {
             Purpose::Hash => {
                 Task::new(move || Returned { product: Product::Hash(state_hash::of(&(revision, &app))), app })
             }
-            Purpose::CheckedHash => Task::new(move || {
-                let hash = || Product::Hash(state_hash::of(&(revision, &app)));
-                Returned { product: snapshot::changing_field(&*app).map_or_else(hash, Product::Changing), app }
-            }),
+            Purpose::CheckedHash => {
+                Task::new(move || Returned { product: snapshot::checked_hash(revision, &*app), app })
+            }
             Purpose::Encode => {
                 let header = self.snapshot_header();
                 Task::new(move || Returned { product: Product::Encoded(snapshot::encode(&header, &*app)), app })

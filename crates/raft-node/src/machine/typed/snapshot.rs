@@ -1,5 +1,6 @@
 //! The snapshots of a typed machine. Serde does not promise that a type can read what it writes, so each is read back.
 
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use bytes::Bytes;
@@ -10,13 +11,13 @@ use super::field_sums::FieldSums;
 use super::sessions::StoredSession;
 use super::state_hash::MAX_DEPTH;
 use super::{format, state_hash};
-use crate::machine::any_typed::{ReadBack, Readable, Task};
+use crate::machine::any_typed::{Product, ReadBack, Readable, Task};
 use crate::machine::panics::caught;
 
 /// A type that is encoded differently each time may come back unchanged by chance: a map of two entries does so every other time.
 /// So a state is decoded this often, as far as that is within the bytes below.
 const COPIES: RangeInclusive<usize> = 2..=24;
-const COPIED_BYTES: usize = 1 << 20;
+const COPIED_BYTES: usize = 8 << 20;
 
 /// The app's state follows it.
 #[derive(Debug, Serialize, Deserialize)]
@@ -55,14 +56,28 @@ fn read_back<A: Serialize + DeserializeOwned>(bytes: Bytes, original: &FieldSums
     }
 }
 
-/// Names a field in which a copy of `app` has another hash, if there is one. Two sound replicas may then differ too.
-pub(super) fn changing_field<A: Serialize + DeserializeOwned>(app: &A) -> Option<String> {
-    let original = state_hash::by_field_unless_too_deep(app)?;
-    let encoded = format::encode(app).ok()?;
+/// Hashes `app` and some copies of it. If those differ from it, two sound replicas may differ too.
+pub(super) fn checked_hash<A: Serialize + DeserializeOwned>(revision: u64, app: &A) -> Product {
+    let hash_of = |app: &A| state_hash::of(&(revision, app));
+    let original = hash_of(app);
+    let Some(encoded) = original.and_then(|_| format::encode(app).ok()) else { return Product::Hash(original) };
 
-    let count = (COPIED_BYTES / encoded.len().max(1)).clamp(*COPIES.start(), *COPIES.end());
-    let mut copies = (0..count).map_while(|_| caught(|| format::decode::<A>(&encoded)).flatten().ok());
-    copies.find_map(|copy| original.difference(&state_hash::by_field(&copy)))
+    let mut hashes = BTreeSet::new();
+    let mut changed = None;
+    for _ in 0..(COPIED_BYTES / encoded.len().max(1)).clamp(*COPIES.start(), *COPIES.end()) {
+        let Ok(copy) = caught(|| format::decode(&encoded)).flatten() else { break };
+
+        let hash = hash_of(&copy);
+        if hash != original && changed.is_none() {
+            changed = state_hash::by_field(app).difference(&state_hash::by_field(&copy)).or(Some("a value".to_owned()));
+        }
+        hashes.extend(hash);
+    }
+
+    match changed {
+        Some(what) => Product::Changing { what, hash: hashes.pop_first().filter(|_| hashes.is_empty()) },
+        None => Product::Hash(original),
+    }
 }
 
 pub(super) fn split(snapshot: &[u8]) -> Result<(SnapshotHeader, &[u8]), &'static str> {

@@ -29,8 +29,7 @@ pub(in crate::replica) struct Lent<M> {
     has_threads: bool,
     /// The state is at the compared index, and must stay there.
     is_hash_due: bool,
-    /// A state has come back changed, so different hashes would prove nothing.
-    is_changing: bool,
+    copies: Copies,
     /// The index of the state that is being encoded or read back, and when that began.
     encoding: Option<(LogIndex, Instant)>,
     /// The last state that was encoded, if it has not survived, and why.
@@ -41,6 +40,16 @@ pub(in crate::replica) struct Lent<M> {
     size_bytes: Option<u64>,
     /// A machine from a leader's snapshot that waits for the app which it replaces.
     restored: Option<(LogPosition, Box<M>)>,
+}
+
+/// The worst that is known of the copies which are decoded from a state.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Copies {
+    Equal,
+    /// They differ from it, so only their hashes can be compared.
+    Changed,
+    /// They also differ from each other.
+    Varying,
 }
 
 impl<M: StateMachine> Runner<M> for Lent<M> {
@@ -65,7 +74,8 @@ impl<M: StateMachine> Runner<M> for Lent<M> {
 
         let is_hash_due = std::mem::take(&mut self.is_hash_due);
         if is_hash_due && parts.state_check.is_at_compared_index(shared) && !shared.is_stopping {
-            let purpose = if parts.state_check.has_differed() { Purpose::CheckedHash } else { Purpose::Hash };
+            let is_checked = parts.state_check.has_differed() || self.copies != Copies::Equal;
+            let purpose = if is_checked { Purpose::CheckedHash } else { Purpose::Hash };
             self.lend(parts, purpose);
         } else if self.encoding.is_none() && (parts.snapshots.await_if_due(shared) || self.is_trial_due(parts)) {
             self.encoding = Some((shared.applied, shared.now));
@@ -89,10 +99,10 @@ impl<M: StateMachine> Runner<M> for Lent<M> {
     }
 
     fn begin_hash(&mut self, parts: &mut Parts<'_, M>) {
-        if self.is_changing {
-            parts.reports.push(Report::Hash(None));
-        } else {
+        if self.is_compared(parts) {
             self.is_hash_due = true;
+        } else {
+            parts.reports.push(Report::Hash(None));
         }
     }
 
@@ -114,7 +124,7 @@ impl<M: StateMachine> Lent<M> {
         Self {
             has_threads,
             is_hash_due: false,
-            is_changing: false,
+            copies: Copies::Equal,
             encoding: None,
             flaw: None,
             tried_revision: 0,
@@ -155,9 +165,9 @@ impl<M: StateMachine> Lent<M> {
 
         match typed(parts.machine).take_back(returned) {
             Product::Hash(hash) => self.handle_hash(parts, hash, since),
-            Product::Changing(what) => {
-                self.note_changing(parts, what);
-                self.handle_hash(parts, None, since);
+            Product::Changing { what, hash } => {
+                self.note_copies(parts, if hash.is_some() { Copies::Changed } else { Copies::Varying }, what);
+                self.handle_hash(parts, hash.filter(|_| self.is_compared(parts)), since);
             }
             Product::Encoded(task) if self.has_threads => parts.shared.machine_jobs.push(MachineJob::ReadBack(task)),
             Product::Encoded(task) => self.handle_read_back(parts, task.run()),
@@ -179,10 +189,20 @@ impl<M: StateMachine> Lent<M> {
         }
     }
 
-    fn note_changing(&mut self, parts: &mut Parts<'_, M>, what: String) {
-        if !std::mem::replace(&mut self.is_changing, true) {
+    /// To hash copies makes a long pause, which is worth it only for a small state, and before the feature level rises for good.
+    fn is_compared(&self, parts: &Parts<'_, M>) -> bool {
+        match self.copies {
+            Copies::Equal => true,
+            Copies::Changed => parts.state_check.is_upgrade() && self.size_bytes(parts.snapshots) <= MAX_TRIED_BYTES,
+            Copies::Varying => false,
+        }
+    }
+
+    fn note_copies(&mut self, parts: &mut Parts<'_, M>, copies: Copies, what: String) {
+        if self.copies == Copies::Equal {
             parts.shared.events.push(NodeEvent::StateChanges { what });
         }
+        self.copies = self.copies.max(copies);
     }
 
     fn handle_read_back(&mut self, parts: &mut Parts<'_, M>, result: ReadBack) {
@@ -194,7 +214,7 @@ impl<M: StateMachine> Lent<M> {
         match result {
             Ok(Readable { bytes, changed }) => {
                 if let Some(what) = changed {
-                    self.note_changing(parts, what);
+                    self.note_copies(parts, Copies::Changed, what);
                 }
 
                 self.size_bytes = Some(bytes.len() as u64);

@@ -15,7 +15,7 @@
 //!
 //! The hash of a typed machine depends on the version of its program, so only members of one version compare theirs. It also
 //! depends on the encoding, which may differ for equal states. So a first difference only makes the members check that for the next
-//! round, and one whose state comes back changed has no hash.
+//! round, and one whose state comes back changed may have no hash.
 //!
 //! If upgraded members differ without a majority, the new version has most likely changed their data. Their state is then
 //! *disputed*, and they serve no reads.
@@ -121,6 +121,10 @@ impl StateCheck {
     /// Whether hashes have differed in the last comparison that had a result.
     pub(in crate::replica) const fn has_differed(&self) -> bool {
         self.has_differed
+    }
+
+    pub(in crate::replica) fn is_upgrade(&self) -> bool {
+        self.round.as_ref().is_some_and(|round| round.versions.is_upgrade)
     }
 
     /// Whether the last comparison missed this member, or found its state to differ.
