@@ -54,6 +54,8 @@ mod platform;
 #[cfg(unix)]
 mod progress;
 #[cfg(unix)]
+mod pulse;
+#[cfg(unix)]
 mod resolver;
 #[cfg(unix)]
 mod socket;
@@ -81,6 +83,9 @@ pub use in_process::InProcess;
 pub use names::Lookup;
 #[cfg(unix)]
 pub use progress::{acknowledged_bytes, unacknowledged_for, write_out};
+#[doc(hidden)]
+#[cfg(unix)]
+pub use pulse::Pulse;
 #[cfg(unix)]
 pub use resolver::{resolve, start_resolver};
 #[cfg(unix)]

@@ -63,6 +63,11 @@ mod system {
         counters(stream).map(|info| info.tcpi_bytes_received)
     }
 
+    /// How long ago the last data has arrived.
+    pub(crate) fn input_age(stream: &TcpStream) -> Option<Duration> {
+        counters(stream).map(|info| Duration::from_millis(info.tcpi_last_data_recv.into()))
+    }
+
     pub(crate) fn shortest_round_trip(stream: &TcpStream) -> Option<Duration> {
         shortest_round_trip_in(&tcp_info(stream)?)
     }
@@ -184,6 +189,10 @@ mod system {
     }
 
     pub(crate) fn received_bytes(_: &TcpStream) -> Option<u64> {
+        None
+    }
+
+    pub(crate) fn input_age(_: &TcpStream) -> Option<Duration> {
         None
     }
 

@@ -5,8 +5,8 @@ use std::os::fd::AsFd;
 use std::pin::Pin;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
-use std::task::{Context, Poll};
-use std::time::Duration;
+use std::task::{Context, Poll, ready};
+use std::time::{Duration, Instant};
 use std::{fmt, io};
 
 use bytes::{Buf, BytesMut};
@@ -14,7 +14,8 @@ use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, ReadBuf, ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
 
-use crate::{progress, socket};
+use crate::pulse::{Pulse, Standstills};
+use crate::{platform, progress, socket};
 
 /// Encrypts the connections that a [`Dialer`](crate::Dialer) opens. The crate `raft-tls` implements it.
 pub trait Encryption: fmt::Debug + Send + Sync {
@@ -62,8 +63,22 @@ impl Stream {
     /// # Errors
     /// If the connection is closed.
     pub fn tcp(tcp: TcpStream) -> io::Result<Self> {
+        Self::over(tcp, None)
+    }
+
+    /// The same for a server. If the process stands still and the other side closes the connection meanwhile, its input is dropped, and
+    /// reading fails.
+    ///
+    /// # Errors
+    /// If the connection is closed.
+    #[doc(hidden)]
+    pub fn accepted(tcp: TcpStream, pulse: Arc<Pulse>) -> io::Result<Self> {
+        Self::over(tcp, Some(Standstills::new(pulse)))
+    }
+
+    fn over(tcp: TcpStream, standstills: Option<Standstills>) -> io::Result<Self> {
         socket::set_options(&tcp)?;
-        let tcp = SharedTcp { tcp: Arc::new(Mutex::new(tcp)), written_bytes: Arc::default() };
+        let tcp = SharedTcp(Arc::new(Tcp { stream: Mutex::new(tcp), written_bytes: AtomicU64::new(0), standstills }));
         Ok(Self::new(tcp.clone(), Socket(Some(tcp))))
     }
 
@@ -184,7 +199,7 @@ impl Socket {
     /// Returns how many bytes were written, including those that TLS adds.
     #[must_use]
     pub fn written_bytes(&self) -> u64 {
-        self.0.as_ref().map_or(0, |tcp| tcp.written_bytes.load(Ordering::Relaxed))
+        self.0.as_ref().map_or(0, |tcp| tcp.0.written_bytes.load(Ordering::Relaxed))
     }
 
     /// See [`acknowledged_bytes`](crate::acknowledged_bytes).
@@ -201,22 +216,22 @@ impl Socket {
 
     /// Returns what the kernel knows of the unacknowledged data, if there is any.
     #[cfg(feature = "peer")]
-    pub(crate) fn in_flight(&self) -> Option<crate::platform::InFlight> {
-        crate::platform::in_flight(&*self.tcp()?)
+    pub(crate) fn in_flight(&self) -> Option<platform::InFlight> {
+        platform::in_flight(&*self.tcp()?)
     }
 
     /// Returns how many bytes have arrived, whether they were read or not, if the system reports it.
     #[doc(hidden)]
     #[must_use]
     pub fn received_bytes(&self) -> Option<u64> {
-        crate::platform::received_bytes(&*self.tcp()?)
+        platform::received_bytes(&*self.tcp()?)
     }
 
     /// Returns the shortest round trip to the other side's host, if the system reports it.
     #[doc(hidden)]
     #[must_use]
     pub fn shortest_round_trip(&self) -> Option<Duration> {
-        crate::platform::shortest_round_trip(&*self.tcp()?)
+        platform::shortest_round_trip(&*self.tcp()?)
     }
 
     /// Returns for how long nothing has come from the other side's host, if it owes an answer to data or to probes. The
@@ -224,7 +239,7 @@ impl Socket {
     #[doc(hidden)]
     #[must_use]
     pub fn unanswered_for(&self) -> Option<Duration> {
-        crate::platform::unanswered_for(&*self.tcp()?)
+        platform::unanswered_for(&*self.tcp()?)
     }
 
     /// Makes the kernel probe the other side each second, once the connection has been idle for `idle`. Where there is no
@@ -252,14 +267,20 @@ impl Socket {
     #[doc(hidden)]
     #[must_use]
     pub fn downgrade(&self) -> WeakSocket {
-        let Some(SharedTcp { tcp, written_bytes }) = &self.0 else { return WeakSocket::default() };
-        WeakSocket { tcp: Arc::downgrade(tcp), written_bytes: Arc::downgrade(written_bytes) }
+        WeakSocket(self.0.as_ref().map(|tcp| Arc::downgrade(&tcp.0)).unwrap_or_default())
+    }
+
+    /// Returns for how long the process has run since it last stood still, if this socket was [accepted](Stream::accepted).
+    #[doc(hidden)]
+    #[must_use]
+    pub fn time_since_standstill(&self) -> Option<Duration> {
+        self.0.as_ref()?.0.standstills.as_ref()?.time_since_last(Instant::now())
     }
 
     /// Returns whether the other side has closed its half of the connection or is gone, without reading from it.
     #[must_use]
     pub fn has_peer_closed(&self) -> bool {
-        self.tcp().is_some_and(|tcp| crate::platform::has_peer_closed(&tcp))
+        self.tcp().is_some_and(|tcp| platform::has_peer_closed(&tcp))
     }
 
     /// See [`allow_slow_reader`](crate::allow_slow_reader).
@@ -293,34 +314,35 @@ impl Socket {
 
 /// A [`Socket`] that may have been closed.
 #[derive(Clone, Debug, Default)]
-pub struct WeakSocket {
-    tcp: Weak<Mutex<TcpStream>>,
-    written_bytes: Weak<AtomicU64>,
-}
+pub struct WeakSocket(Weak<Tcp>);
 
 impl WeakSocket {
     /// Returns the socket, if it is still open.
     #[must_use]
     pub fn upgrade(&self) -> Option<Socket> {
-        Some(Socket(Some(SharedTcp { tcp: self.tcp.upgrade()?, written_bytes: self.written_bytes.upgrade()? })))
+        Some(Socket(Some(SharedTcp(self.0.upgrade()?))))
     }
 }
 
-/// The lock is held for one system call that does not block.
 #[derive(Clone, Debug)]
-struct SharedTcp {
-    tcp: Arc<Mutex<TcpStream>>,
-    written_bytes: Arc<AtomicU64>,
+struct SharedTcp(Arc<Tcp>);
+
+#[derive(Debug)]
+struct Tcp {
+    /// The lock is held only for system calls that do not block.
+    stream: Mutex<TcpStream>,
+    written_bytes: AtomicU64,
+    standstills: Option<Standstills>,
 }
 
 impl SharedTcp {
     fn lock(&self) -> MutexGuard<'_, TcpStream> {
-        self.tcp.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.stream.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn count(&self, written: Poll<io::Result<usize>>) -> Poll<io::Result<usize>> {
         if let Poll::Ready(Ok(bytes)) = written {
-            self.written_bytes.fetch_add(bytes as u64, Ordering::Relaxed);
+            self.0.written_bytes.fetch_add(bytes as u64, Ordering::Relaxed);
         }
         written
     }
@@ -328,7 +350,23 @@ impl SharedTcp {
 
 impl AsyncRead for SharedTcp {
     fn poll_read(self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut *self.lock()).poll_read(cx, buffer)
+        let mut tcp = self.lock();
+        let filled_before = buffer.filled().len();
+        ready!(Pin::new(&mut *tcp).poll_read(cx, buffer))?;
+
+        if buffer.filled().len() > filled_before
+            && let Some(standstills) = &self.0.standstills
+            && standstills.is_abandoned(
+                Instant::now(),
+                || platform::has_peer_closed(&tcp),
+                || platform::input_age(&tcp),
+            )
+        {
+            buffer.set_filled(filled_before);
+            let cause = "the connection was closed while this process stood still";
+            return Poll::Ready(Err(io::Error::new(io::ErrorKind::ConnectionAborted, cause)));
+        }
+        Poll::Ready(Ok(()))
     }
 }
 

@@ -1,10 +1,7 @@
 //! Announcements after Hello and Welcome, as seen by this release, by the first one, and on the wire.
 
 use bytes::BytesMut;
-use raft_net::{
-    Announcement, Frame, HandshakeRefusal, Hello, MAGIC, Welcome, accept, accept_announcing, connect,
-    connect_announcing,
-};
+use raft_net::{Announcement, Frame, Hello, MAGIC, Welcome, accept, accept_announcing, connect, connect_announcing};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
@@ -127,7 +124,7 @@ async fn a_link_checks_its_peers_announcement() {
     let link = open_link_announcing(config, announcements);
     let mut accept_as = async |announcement| {
         let (stream, _) = listener.accept().await.unwrap();
-        let decide = |_: &Hello, _: &Announcement| Ok::<_, HandshakeRefusal>((welcome(1), announcement));
+        let decide = |_: &Hello, _: &Announcement| Ok::<_, raft_net::HandshakeRefusal>((welcome(1), announcement));
         let accepted = accept_announcing(stream, &LIMITS, decide).await.unwrap();
         assert_eq!(accepted.2, DIALER);
         (accepted, told.recv().await.unwrap())

@@ -8,7 +8,7 @@ use std::sync::{Arc, OnceLock, mpsc};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use raft_net::{AcceptLimits, Encrypting, Encryption, HandshakeRefusal, Stream};
+use raft_net::{AcceptLimits, Encrypting, Encryption, HandshakeRefusal, Pulse, Stream};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime;
 use tokio::time::{Instant, timeout_at};
@@ -46,6 +46,7 @@ struct Shared {
     /// How many connections may be in their handshake at each of two addresses.
     max_handshakes: usize,
     permits: Arc<HandshakePermits>,
+    pulse: Arc<Pulse>,
     /// Empty while the node recovers.
     entry: OnceLock<LoopEntry>,
 }
@@ -73,6 +74,7 @@ impl Acceptor {
             handshake_timeout: config.limits.handshake_timeout,
             max_handshakes: limits.handshakes,
             permits: Arc::default(),
+            pulse: Pulse::start(&runtime),
             entry: OnceLock::new(),
         };
         Ok(Self { closing, shared: Arc::new(shared), runtime, thread: Some(thread) })
@@ -161,7 +163,7 @@ fn evict_oldest_handshake(handshakes: &mut VecDeque<CancellationToken>, limit: u
 async fn route(tcp: TcpStream, from: SocketAddr, serves: Serves, shared: Arc<Shared>, handshake: Handshake) {
     let ended = handshake.ended.clone();
     let deadline = Instant::now() + shared.handshake_timeout;
-    let Ok(stream) = Stream::tcp(tcp) else { return };
+    let Ok(stream) = Stream::accepted(tcp, Arc::clone(&shared.pulse)) else { return };
     let routing = async {
         let routed = match &shared.router {
             Some(router) => {

@@ -1,0 +1,127 @@
+//! Notices that this process has stood still: it was stopped, frozen or swapped out.
+//!
+//! The kernel takes input meanwhile. Its client may have timed out, closed the connection and gone on at another server, and the old
+//! request would then overtake its later ones.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant};
+
+const BEAT_INTERVAL_MS: u64 = 100;
+/// A shorter gap between two beats happens on any busy machine, and few clients time out within it.
+const MIN_STANDSTILL_MS: u64 = 500;
+/// The kernel's times are counted in ticks of up to half of this.
+const KERNEL_SLACK: Duration = Duration::from_millis(20);
+
+/// When a process has last run, and when it has last woken from a standstill.
+#[derive(Debug)]
+pub struct Pulse {
+    start: Instant,
+    last_beat_ms: AtomicU64,
+    /// Zero before the first standstill.
+    woke_ms: AtomicU64,
+}
+
+impl Pulse {
+    /// Returns one that beats for as long as `runtime` lasts.
+    #[must_use]
+    pub fn start(runtime: &tokio::runtime::Handle) -> Arc<Self> {
+        let pulse = Arc::new(Self::since(Instant::now()));
+
+        let beating = Arc::clone(&pulse);
+        runtime.spawn(async move {
+            loop {
+                tokio::time::sleep(Duration::from_millis(BEAT_INTERVAL_MS)).await;
+                beating.beat(Instant::now());
+            }
+        });
+        pulse
+    }
+
+    const fn since(start: Instant) -> Self {
+        Self { start, last_beat_ms: AtomicU64::new(0), woke_ms: AtomicU64::new(0) }
+    }
+
+    /// Returns `woke_ms`. Each reader beats too, since it may wake before the timer does.
+    fn beat(&self, now: Instant) -> u64 {
+        let now_ms = now.duration_since(self.start).as_millis() as u64;
+        let gap_ms = now_ms.saturating_sub(self.last_beat_ms.load(Ordering::Acquire));
+
+        if gap_ms >= MIN_STANDSTILL_MS {
+            self.woke_ms.fetch_max(now_ms, Ordering::AcqRel);
+        }
+        // Threads that wrote with each read would compete for this memory.
+        if gap_ms >= BEAT_INTERVAL_MS {
+            self.last_beat_ms.fetch_max(now_ms, Ordering::AcqRel);
+        }
+        self.woke_ms.load(Ordering::Acquire)
+    }
+}
+
+/// Which standstills one connection has outlasted.
+#[derive(Debug)]
+pub(crate) struct Standstills {
+    pulse: Arc<Pulse>,
+    /// So the kernel is asked only once after each.
+    outlasted_ms: AtomicU64,
+}
+
+impl Standstills {
+    pub(crate) const fn new(pulse: Arc<Pulse>) -> Self {
+        Self { pulse, outlasted_ms: AtomicU64::new(0) }
+    }
+
+    pub(crate) fn time_since_last(&self, now: Instant) -> Option<Duration> {
+        let woke_ms = Some(self.pulse.beat(now)).filter(|woke_ms| *woke_ms > 0)?;
+        Some(now.duration_since(self.pulse.start + Duration::from_millis(woke_ms)))
+    }
+
+    /// Whether input has lain through a standstill, in a connection that is closed now. `age` tells when the last of it has arrived.
+    pub(crate) fn is_abandoned(
+        &self,
+        now: Instant,
+        is_closed: impl FnOnce() -> bool,
+        age: impl FnOnce() -> Option<Duration>,
+    ) -> bool {
+        let woke_ms = self.pulse.beat(now);
+        if woke_ms == self.outlasted_ms.load(Ordering::Relaxed) {
+            return false;
+        }
+
+        // Where the system does not tell, only input that is read at once can be that old.
+        let age = age().unwrap_or(Duration::from_millis(MIN_STANDSTILL_MS));
+        let has_lain = self.time_since_last(now).is_some_and(|awake| awake <= age + KERNEL_SLACK);
+        if has_lain && is_closed() {
+            return true;
+        }
+
+        self.outlasted_ms.store(woke_ms, Ordering::Relaxed);
+        false
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_old_input_of_a_closed_connection_is_abandoned() {
+        for (what, beats_ms, is_closed, age_ms, is_abandoned) in [
+            ("the reader wakes first", &[100][..], true, 500, true),
+            ("the timer wakes first", &[100, 900], true, 500, true),
+            ("its client still waits", &[100, 900], false, 500, false),
+            ("a half-close after the standstill", &[100, 900], true, 10, false),
+            ("a half-close behind a long pipeline", &[300, 600, 900], true, 900, false),
+        ] {
+            let start = Instant::now();
+            let at = |time_ms| start + Duration::from_millis(time_ms);
+            let standstills = Standstills::new(Arc::new(Pulse::since(start)));
+            for time_ms in beats_ms {
+                standstills.pulse.beat(at(*time_ms));
+            }
+
+            let read = || standstills.is_abandoned(at(1_000), || is_closed, || Some(Duration::from_millis(age_ms)));
+            assert_eq!([read(), read()], [is_abandoned; 2], "{what}");
+        }
+    }
+}
