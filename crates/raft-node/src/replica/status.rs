@@ -139,7 +139,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.shared.is_transferring()
     }
 
-    /// Delays requested transfers, and those to a preferred leader, until the result is dropped.
+    /// Delays requested transfers, those to a preferred leader, and this leader's removal, until the result is dropped.
     #[doc(hidden)]
     pub fn hold_leadership(&self) -> LeadershipHold {
         self.shared.holds.add()
@@ -149,6 +149,12 @@ impl<M: StateMachine, W> Replica<M, W> {
     #[doc(hidden)]
     pub fn wants_transfer(&self) -> bool {
         self.shared.wants_transfer()
+    }
+
+    /// Whether this leader is removing itself from the cluster, or waits for a hold to do so.
+    #[doc(hidden)]
+    pub fn is_removing_itself(&self) -> bool {
+        self.membership.is_removing(self.shared.id())
     }
 
     /// How long it waits for pending requests and a leadership transfer when it stops. They take a few round trips, so at least a

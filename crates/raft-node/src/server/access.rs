@@ -201,6 +201,11 @@ impl<M: StateMachine, W> Access<'_, M, W> {
         self.replica.wants_transfer()
     }
 
+    /// See [`Replica::is_removing_itself`].
+    pub fn is_removing_itself(&self) -> bool {
+        self.replica.is_removing_itself()
+    }
+
     /// Until when the lease shows that the state machine has all that is committed.
     pub fn up_to_date_until(&self) -> Option<Instant> {
         self.replica.up_to_date_until()

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use raft_core::{Body, LogPosition, Message, NodeId, RoleName, Term, TransferReason};
 use raft_node::driver::{Event, PeerEvent};
-use raft_node::{Answer, Failure, ForwardRefusal, Leadership, PeerMessage};
+use raft_node::{Answer, Failure, ForwardRefusal, Leadership, MemberRequest, PeerMessage};
 
 use crate::cluster::{Cluster, Request, TIMEOUT, WithLists, n};
 use crate::cluster::{applied_at, followers, is_forward, link_with};
@@ -50,6 +50,27 @@ fn a_transfer_waits_for_a_hold_but_not_for_long() {
         cluster.run_for(Duration::from_millis(50));
         assert_eq!(cluster.answer(request).is_some(), is_released);
         assert_ne!(leadership(&cluster.wait_for_answer(request)).leader, old);
+    }
+}
+
+#[test]
+fn only_the_removal_of_the_leader_waits_for_a_hold_and_not_for_long() {
+    for is_released in [true, false] {
+        let mut cluster = Cluster::formed(3, 1);
+        let (old, [follower, _]) = (cluster.leader(), followers(&cluster));
+        let hold = cluster.replica(old).hold_leadership();
+        let of_follower = cluster.change(old, MemberRequest::Remove { id: follower });
+        cluster.run_for(Duration::from_millis(200));
+        assert!(matches!(cluster.answer(of_follower), Some(Answer::Members(_))));
+
+        let request = cluster.change(old, MemberRequest::Remove { id: old });
+        cluster.run_for(Duration::from_millis(500));
+        assert!(cluster.replica(old).is_removing_itself());
+
+        let _kept = (!is_released).then_some(hold);
+        cluster.run_for(Duration::from_millis(200));
+        assert_eq!(cluster.answer(request).is_some(), is_released);
+        assert!(matches!(cluster.wait_for_answer(request), Answer::Members(_)));
     }
 }
 

@@ -61,6 +61,12 @@ struct Change {
     obstacle: Option<Failure>,
 }
 
+impl Change {
+    fn removes(&self, id: NodeId) -> bool {
+        self.wanted == MemberRequest::Remove { id }
+    }
+}
+
 /// Why a change does not begin.
 enum Hindrance {
     /// The inquiry at this server's address has no result yet.
@@ -99,6 +105,11 @@ impl Membership {
         shared.fail(request, refusal);
     }
 
+    /// Whether this leader has been asked to remove server `id`, and has not finished.
+    pub(in crate::replica) fn is_removing(&self, id: NodeId) -> bool {
+        self.changes.0.iter().any(|change| change.removes(id))
+    }
+
     /// Begins the changes that could not begin yet.
     pub(in crate::replica) fn try_changes(&mut self, shared: &mut Shared) {
         for mut change in std::mem::take(&mut self.changes.0) {
@@ -112,6 +123,11 @@ impl Membership {
     /// Begins the change, unless that has to be retried.
     fn try_change(&mut self, shared: &mut Shared, change: &mut Change) -> Result<(), ChangeRefusal> {
         if change.begun.is_some() {
+            return Ok(());
+        }
+
+        let waited = shared.now.since(change.since);
+        if change.removes(shared.id()) && shared.holds.delays(waited, shared.config.protocol.election_timeout_min) {
             return Ok(());
         }
 

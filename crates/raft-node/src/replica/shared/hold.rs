@@ -1,5 +1,5 @@
-//! A leader may run work beside the log that it wants to finish before a planned transfer (§3.10). It then keeps a
-//! [`LeadershipHold`], and drops that when it is ready. Transfers because of a fault do not wait.
+//! A leader may run work beside the log that it wants to finish before a planned transfer (§3.10) or its own removal.
+//! It then keeps a [`LeadershipHold`], and drops that when it is ready. Transfers because of a fault do not wait.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -46,11 +46,16 @@ impl Holds {
         self.delayed.as_ref().map(|_| self.poll_at)
     }
 
+    /// Whether a change of leader that has waited for this time must still wait.
+    pub(in crate::replica) fn delays(&self, waited: Duration, election_timeout: Duration) -> bool {
+        self.is_held() && waited < MAX_DELAY.max(election_timeout)
+    }
+
     /// Takes the transfer that has waited, if it may begin.
     pub(in crate::replica) fn take_due(&mut self, now: Instant, election_timeout: Duration) -> Option<Delayed> {
-        let is_held = self.is_held();
-        let max_delay = MAX_DELAY.max(election_timeout);
         self.poll_at = now.after(POLL_INTERVAL);
-        self.delayed.take_if(|delayed| !is_held || now.since(delayed.since) >= max_delay)
+
+        let waited = now.since(self.delayed.as_ref()?.since);
+        if self.delays(waited, election_timeout) { None } else { self.delayed.take() }
     }
 }
