@@ -13,8 +13,9 @@ use redis_state::{Entry, FIELD_EXPIRY_LEVEL, Progress, State};
 
 use crate::batches::Request;
 use crate::clients::Dispatch;
+use crate::closures::Reason;
 use crate::environment::{Anybody, ClientId, Clock, Peer, Settings, User};
-use crate::executor::{Executor, Round};
+use crate::executor::{ClientEvent, Event, Executor, Round, Setup};
 use crate::server::Login;
 use crate::sessions::{InputBudget, Session, SessionId};
 
@@ -43,6 +44,9 @@ pub struct Bench {
     pub logins: Vec<Login>,
     /// The connections that have ended.
     pub closed: BTreeSet<ClientId>,
+    /// How many of them the executor has ended, by reason.
+    #[doc(hidden)]
+    pub closures: BTreeMap<Reason, u64>,
     replicas: [State; 2],
     settings: Settings,
     clock: ManualClock,
@@ -77,9 +81,8 @@ fn begin(replicas: &mut [State; 2], settings: &Settings, clock: &ManualClock) ->
     let [leader, _] = replicas;
     let draft = leader.draft(epoch).expect("it has just begun");
 
-    let mut executor = Executor::new(draft, settings.clone(), Box::new(clock.clone()), epoch);
-    executor.enable_sessions(PATIENCE);
-    executor
+    let setup = Setup { patience: Some(PATIENCE), ..Setup::default() };
+    Executor::start(draft, settings.clone(), Box::new(clock.clone()), epoch, setup)
 }
 
 impl Bench {
@@ -94,6 +97,7 @@ impl Bench {
             executor,
             logins: Vec::new(),
             closed: BTreeSet::new(),
+            closures: BTreeMap::new(),
             replicas,
             budget: InputBudget::within(settings.buffer_bytes),
             settings,
@@ -136,7 +140,7 @@ impl Bench {
         let (id, peer) = self.next_client(Arc::new(Anybody));
 
         self.connections.insert(id, Connection::default());
-        self.executor.handle_connected(id, peer);
+        self.executor.step(Event::Client(id, ClientEvent::opened(peer, None)));
         id
     }
 
@@ -154,9 +158,9 @@ impl Bench {
         let (ticket, unanswered) = session.attach(generation);
         *delivered_bytes = 0;
 
-        self.executor.handle_attached(id, peer.clone(), &ticket);
+        self.executor.step(Event::Client(id, ClientEvent::opened(peer.clone(), Some(ticket))));
         if !unanswered.is_empty() {
-            self.executor.handle_input(id, unanswered);
+            self.executor.step(Event::Client(id, ClientEvent::Input(unanswered)));
         }
     }
 
@@ -166,14 +170,14 @@ impl Bench {
         if let Some(Connection { session: Some((session, _)), .. }) = self.connections.get_mut(&id) {
             session.note_input(bytes);
         }
-        self.executor.handle_input(id, bytes.into());
+        self.executor.step(Event::Client(id, ClientEvent::Input(bytes.into())));
     }
 
     /// Ends a connection, as its client may.
     #[doc(hidden)]
     pub fn disconnect(&mut self, id: ClientId) {
         if self.closed.insert(id) {
-            self.executor.handle_disconnected(id);
+            self.executor.step(Event::Client(id, ClientEvent::Closed));
         }
     }
 
@@ -194,7 +198,7 @@ impl Bench {
         let received = self.take_received(id);
         let delivered_bytes = self.connections.get(&id).map_or(0, |connection| connection.delivered_bytes);
 
-        self.executor.handle_written(id, delivered_bytes);
+        self.executor.step(Event::Client(id, ClientEvent::Written { bytes: delivered_bytes, has_arrived: true }));
         self.settle();
         received
     }
@@ -245,8 +249,12 @@ impl Bench {
     /// Carries out the executor's actions until it has none.
     pub fn settle(&mut self) {
         loop {
-            let Round { requests, dispatches, logins } = self.executor.work();
+            let Round { requests, dispatches, logins, closures } = self.executor.work();
             self.logins.extend(logins);
+            for (reason, closures) in closures {
+                *self.closures.entry(reason).or_default() += closures.count;
+            }
+
             if requests.is_empty() && dispatches.is_empty() {
                 return;
             }
@@ -255,7 +263,7 @@ impl Bench {
                     Request::Propose { entry, .. } => apply(&mut self.replicas, entry),
                     Request::Read { .. } => self.state().progress(),
                 };
-                self.executor.handle_answer(&request, Some(progress));
+                self.executor.step(Event::Answer(request, Some(progress)));
             }
             for dispatch in dispatches {
                 self.receive(dispatch);

@@ -26,6 +26,7 @@ pub enum Cause {
     RelayLost,
     LostReply,
     UnknownOutcome,
+    Abandoned,
     Stopping,
     LeaderChanged,
     EpochEnded,
@@ -49,6 +50,7 @@ impl Cause {
             Self::RelayLost => "relay_lost",
             Self::LostReply => "lost_reply",
             Self::UnknownOutcome => "unknown_outcome",
+            Self::Abandoned => "abandoned",
             Self::Stopping => "stopping",
             Self::LeaderChanged => "leader_changed",
             Self::EpochEnded => "epoch_ended",
@@ -103,6 +105,14 @@ impl Reason {
     pub(crate) const REPEATED_FAILURE: Self = Self {
         cause: Cause::UnknownOutcome,
         text: "one leader after the other has failed before it answered a command",
+    };
+    pub(crate) const ABANDONED: Self = Self {
+        cause: Cause::Abandoned,
+        text: "the client has closed its connection while a write waited for a leader, so that is not sent on",
+    };
+    pub(crate) const ABSENT: Self = Self {
+        cause: Cause::Abandoned,
+        text: "this node was paused or cut off, so it does not resend a write that its client may have given up",
     };
     pub(crate) const INTERRUPTED_SUBSCRIBER: Self = Self {
         cause: Cause::MissedMessage,

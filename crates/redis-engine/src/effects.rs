@@ -37,6 +37,14 @@ impl Server {
     /// Delivers the messages of what has just run, fails the transactions that watch its keys, and serves the clients that wait
     /// for them. Those may have effects in turn.
     pub(crate) fn spread_effects(&mut self) {
+        // A read has none.
+        if self.db.effects.is_empty() {
+            self.db.followed_effects = 0;
+            self.addressed_messages = 0;
+            self.db.time_limit.restart();
+            return self.broadcast_invalidations();
+        }
+
         let (mut ready, mut listed) = (VecDeque::new(), BTreeSet::new());
         let allowance = Allowance {
             time: TimeLimit::new(Rc::clone(&self.clock)),

@@ -1,7 +1,10 @@
-//! The executor of one epoch. Its driver reports events, calls [`Executor::flush`], and carries out the [`Actions`].
+//! The executor of one epoch. Its driver gives it each [`Event`], calls [`Executor::work`], and carries out the [`Round`].
 
+mod compat;
+mod connections;
 mod discovery;
 mod ending;
+mod event;
 mod holding;
 mod noting;
 mod pacing;
@@ -9,22 +12,21 @@ mod reporting;
 mod resuming;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::{Bytes, BytesMut};
-use redis_state::{Draft, Progress};
+use redis_state::Draft;
 
+pub use self::compat::Actions;
+pub use self::event::{Arrival, ClientEvent, Event, Setup};
 use self::holding::Batch;
 use self::noting::Noting;
 use self::pacing::Pacing;
 use self::resuming::Resuming;
 use crate::batches::{Batches, Request};
-use crate::clients::{Client, Close, Delivery, Dispatch};
+use crate::clients::{Delivery, Dispatch};
 use crate::closures::{Closures, Reason};
 use crate::commands;
-use crate::environment::{ClientId, Clock, Mode, Peer, Settings, User};
-use crate::error::Error;
+use crate::environment::{ClientId, Clock, Mode, Settings};
 use crate::held::Held;
 use crate::limits::{BACKLOG_SHARES, MAX_UNCOMMITTED_BYTES};
 use crate::memory::Auditor;
@@ -44,25 +46,16 @@ const EXPIRY_INTERVAL: Duration = Duration::from_millis(50);
 const MAX_EXPIRY_SLEEP: Duration = Duration::from_secs(1);
 
 /// What an executor wants done.
-#[derive(Debug, Default)]
-pub struct Actions {
-    /// For the node, in this order. Each must be answered with [`Executor::handle_answer`].
-    pub requests: Vec<Request>,
-    /// For the connections, in this order.
-    pub deliveries: Vec<Delivery>,
-    /// Each must be answered with [`Executor::handle_login`].
-    pub logins: Vec<Login>,
-}
-
-/// The [`Actions`] of an executor whose connections have sessions.
 #[derive(Debug)]
 pub struct Round {
-    /// See [`Actions::requests`].
+    /// For the node, in this order. Each needs an [`Event::Answer`].
     pub requests: Vec<Request>,
     /// For the connections, in this order.
     pub dispatches: Vec<Dispatch>,
-    /// See [`Actions::logins`].
+    /// Each needs a [`ClientEvent::LoggedIn`].
     pub logins: Vec<Login>,
+    /// The connections that it has ended since the last round.
+    pub closures: BTreeMap<Reason, Closures>,
 }
 
 /// What an executor has done in its epoch, and what it has now.
@@ -103,25 +96,28 @@ pub struct Executor {
 
 impl Executor {
     /// Starts the executor of the epoch that `draft` belongs to.
-    #[must_use]
-    pub fn new(draft: Draft, settings: Settings, clock: Box<dyn Clock>, seed: u64) -> Self {
-        let mut executor = Self { is_read_only: false, ..Self::read_only(draft, settings, clock, seed) };
-        executor.set_disk_full(false);
-        let server = &mut executor.server;
-        server.begin_own_work();
-        server.receipts.inherit(&mut server.db, server.clock.monotonic());
-        server.spread_effects();
-        executor
-    }
-
-    /// Starts an executor for a log that has no space to begin an epoch. It proposes nothing, and is over when anybody else does.
     #[doc(hidden)]
     #[must_use]
-    pub fn read_only(draft: Draft, settings: Settings, clock: Box<dyn Clock>, seed: u64) -> Self {
+    pub fn start(draft: Draft, settings: Settings, clock: Box<dyn Clock>, seed: u64, setup: Setup) -> Self {
+        let Setup { mode, appearance, is_read_only, patience } = setup;
         let batches = Batches::new(draft.sealed());
-        let mut server = Server::new(commands::table(Mode::default()), draft, settings, clock.into(), seed);
-        server.db.is_disk_full = true;
-        Self {
+
+        let mut server = Server::new(commands::table(mode), draft, settings, clock.into(), seed);
+        server.mode = mode;
+        server.appearance = appearance;
+        server.db.is_disk_full = is_read_only;
+        if mode == Mode::Sentinel {
+            // Any other executor is the master itself.
+            server.topology.master = None;
+        }
+
+        if !is_read_only {
+            server.begin_own_work();
+            server.receipts.inherit(&mut server.db, server.clock.monotonic());
+            server.spread_effects();
+        }
+
+        let mut executor = Self {
             server,
             batches,
             pacing: Pacing::default(),
@@ -132,143 +128,15 @@ impl Executor {
             auditor: Auditor::default(),
             next_expiry: Duration::ZERO,
             interrupted: None,
-            is_read_only: true,
+            is_read_only,
+        };
+        if let Some(patience) = patience {
+            executor.enable_sessions(patience);
         }
+        executor
     }
 
-    // --- events --------------------------------------------------------------------------------------------------
-
-    /// Replaces [`Settings::quota_bytes`], for a node that shares the quota with other data.
-    #[doc(hidden)]
-    pub const fn set_quota_bytes(&mut self, quota_bytes: u64) {
-        self.server.settings.quota_bytes = quota_bytes;
-    }
-
-    /// Notes whether the log is out of space. Then writes are refused, and only what has run is still proposed.
-    #[doc(hidden)]
-    pub const fn set_disk_full(&mut self, is_disk_full: bool) {
-        self.server.db.is_disk_full = is_disk_full || self.is_read_only;
-    }
-
-    /// Notes the minimum election timeout, from which follows how old a proof may be for a reply without data.
-    #[doc(hidden)]
-    pub fn set_election_timeout(&mut self, minimum: Duration) {
-        self.batches.proofs.set_election_timeout(minimum);
-    }
-
-    /// Notes how many bytes the way to a client's socket holds. While memory is plentiful, so many may be delivered ahead of its reports.
-    #[doc(hidden)]
-    pub fn set_reply_window(&mut self, id: ClientId, window_bytes: usize) {
-        if let Some(client) = self.server.clients.all.get_mut(&id) {
-            client.outgoing.window_bytes = window_bytes;
-        }
-    }
-
-    /// Handles a new connection.
-    pub fn handle_connected(&mut self, id: ClientId, peer: Peer) {
-        let client = self.new_client(id, peer);
-        self.server.clients.insert(id, client);
-        if let Stage::Ended(reason) = self.server.stage {
-            self.server.disconnect(id, Close::AfterWriting, reason);
-        }
-    }
-
-    fn new_client(&mut self, id: ClientId, peer: Peer) -> Client {
-        self.server.begin_own_work();
-        self.server.counters.connections += 1;
-
-        // Sessions keep their numbers, so each executor has a range of its own. One that only reads comes between two epochs.
-        let range = 2 * self.server.db.draft.sealed().epoch.saturating_sub(1) + u64::from(self.is_read_only);
-        let first = if self.resuming.is_enabled { range << u32::BITS } else { 0 };
-        Client::new(first + id.0, peer, self.server.db.now_ms)
-    }
-
-    /// Handles bytes from a connection.
-    pub fn handle_input(&mut self, id: ClientId, bytes: BytesMut) {
-        self.auditor.note_input(bytes.len());
-        self.server.counters.input_bytes += bytes.len() as u64;
-        if !bytes.is_empty() {
-            self.server.receipts.acknowledge(&mut self.server.db, &mut self.server.clients, id);
-        }
-        let Some(client) = self.server.clients.all.get_mut(&id) else { return };
-        client.incoming.uncredited_bytes += bytes.len();
-        if !client.is_closing {
-            client.incoming.add(bytes);
-        }
-        self.server.runnable.push_back(id);
-    }
-
-    /// Handles a client that has closed its half of the connection. It still gets the replies to what it has sent.
-    pub fn handle_input_ended(&mut self, id: ClientId) {
-        self.server.receipts.acknowledge(&mut self.server.db, &mut self.server.clients, id);
-        if let Some(client) = self.wake(id) {
-            client.has_ended = true;
-        }
-        // At once, or a request that runs first might hand it an element.
-        if self.server.waiters.get(id).is_some() {
-            self.server.close(id);
-        }
-    }
-
-    /// Handles the report that so many bytes in all have reached the host of a client that was still there.
-    pub fn handle_written(&mut self, id: ClientId, written_bytes: u64) {
-        let server = &mut self.server;
-        server.receipts.note_written(id, written_bytes, server.clock.monotonic());
-        // After `QUIT` or the end of its input, the client will send nothing more.
-        if server.clients.all.get(&id).is_some_and(|client| client.is_closing || client.has_ended) {
-            server.receipts.acknowledge(&mut server.db, &mut server.clients, id);
-        }
-        self.handle_written_in_doubt(id, written_bytes);
-    }
-
-    /// The same for bytes that are only written to the socket. The client may be gone, so its receipts stay.
-    pub fn handle_written_in_doubt(&mut self, id: ClientId, written_bytes: u64) {
-        self.server.clients.note_written(id, written_bytes);
-        self.wake(id);
-    }
-
-    /// Handles the end of a connection, whichever side has closed it.
-    pub fn handle_disconnected(&mut self, id: ClientId) {
-        let server = &mut self.server;
-        server.forget(id);
-        server.leaving.remove(&id);
-        server.clients.remove(id);
-        server.activity.now = server.clock.monotonic();
-        server.begin_own_work();
-        server.receipts.return_of(&mut server.db, id);
-        server.spread_effects();
-    }
-
-    /// Handles the result of a [`Login`]: the user, or the text of an error.
-    pub fn handle_login(&mut self, id: ClientId, result: Result<Arc<dyn User>, Bytes>) {
-        let Some(client) = self.wake(id) else { return };
-        if let Some(request) = client.logging_in.take() {
-            client.login = Some(result.map_err(Error));
-            self.server.activity.now = self.server.clock.monotonic();
-            self.server.handle_request(id, request);
-        }
-    }
-
-    /// Handles the answer to a request: the state's progress, or `None` if the request has failed.
-    pub fn handle_answer(&mut self, request: &Request, progress: Option<Progress>) {
-        self.batches.handle_answer(request, progress, self.server.clock.monotonic());
-    }
-
-    fn wake(&mut self, id: ClientId) -> Option<&mut Client> {
-        let client = self.server.clients.all.get_mut(&id).filter(|client| !client.is_closing)?;
-        self.server.runnable.push_back(id);
-        Some(client)
-    }
-
-    // --- actions -------------------------------------------------------------------------------------------------
-
-    /// Executes what has arrived, and returns the actions.
-    pub fn flush(&mut self) -> Actions {
-        let Round { requests, dispatches, logins } = self.work();
-        Actions { requests, deliveries: dispatches.into_iter().map(|dispatch| dispatch.delivery).collect(), logins }
-    }
-
-    /// The same, with the notices for sessions.
+    /// Executes what has arrived.
     #[doc(hidden)]
     pub fn work(&mut self) -> Round {
         let start = self.server.clock.monotonic();
@@ -303,13 +171,8 @@ impl Executor {
             }
         }
         let requests = self.batches.take_requests(self.server.clock.monotonic());
-        Round { requests, dispatches: deliveries, logins: std::mem::take(&mut self.logins) }
-    }
-
-    /// Takes the connections that the executor has ended since the last call.
-    #[doc(hidden)]
-    pub fn take_closures(&mut self) -> BTreeMap<Reason, Closures> {
-        std::mem::take(&mut self.server.clients.closures)
+        let closures = std::mem::take(&mut self.server.clients.closures);
+        Round { requests, dispatches: deliveries, logins: std::mem::take(&mut self.logins), closures }
     }
 
     fn run_timers(&mut self, now: Duration) {

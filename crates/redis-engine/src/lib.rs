@@ -73,9 +73,9 @@ pub use closures::{Cause, Closures, Reason};
 pub use environment::{Anybody, ClientId, Clock, Cluster, Peer, Right, Settings, Standing, User};
 #[doc(hidden)]
 pub use environment::{Appearance, Host, Mode, Process};
-#[doc(hidden)]
-pub use executor::Round;
 pub use executor::{Actions, Executor, Statistics};
+#[doc(hidden)]
+pub use executor::{Arrival, ClientEvent, Event, Round, Setup};
 pub use limits::WINDOW_BYTES;
 #[doc(hidden)]
 pub use reports::{
@@ -84,7 +84,7 @@ pub use reports::{
 };
 pub use server::Login;
 #[doc(hidden)]
-pub use sessions::{InputBudget, Notice, Session, SessionId, Ticket};
+pub use sessions::{Contact, InputBudget, Notice, Presence, Session, SessionId, Ticket};
 
 /// The README's example is compiled as a test.
 #[cfg(doctest)]

@@ -5,7 +5,7 @@ use redis_resp::{Limits, Protocol, Reply};
 
 use crate::clients::{Close, Transaction, Waiter, request_bytes};
 use crate::closures::Reason;
-use crate::command::{BLOCKING, IMMEDIATE, NO_AUTH, NO_KEYS, SUBSCRIBER};
+use crate::command::{BLOCKING, IMMEDIATE, NO_AUTH, NO_KEYS, SUBSCRIBER, WRITE};
 use crate::db::{Key, Wait};
 use crate::dependency::Dependency;
 use crate::environment::{ClientId, Mode, Standing};
@@ -182,6 +182,10 @@ impl Server {
     }
 
     fn run(&mut self, command: &'static Command, request: Vec<Bytes>) {
+        if command.is(BLOCKING | WRITE) && self.client().has_given_up {
+            return self.close(self.sender);
+        }
+
         let Some(reply) = self.attempt(command, &request) else { return };
         let database = self.db.database;
         let written_bytes = self.activity.running.written_bytes as u64;

@@ -8,17 +8,20 @@
 //! | file | content |
 //! |---|---|
 //! | `session` | the side of the node that has the socket; start here |
+//! | `presence` | whether its client may have left |
 //! | `exchange` | what it exchanges with executors |
 //! | `trail` | the executor's side of one session |
 //! | `records` | steps in the log, and how the missing ones are found |
 
 mod exchange;
+mod presence;
 mod records;
 mod session;
 mod trail;
 
 pub(crate) use self::exchange::{Blocked, Edit, Farewell, Point, Saved};
 pub use self::exchange::{Notice, SessionId, Ticket};
-pub(crate) use self::records::{History, MAX_RECORDED_BYTES, Record};
+pub use self::presence::{Contact, Presence};
+pub(crate) use self::records::{FREE_RECORDED_BYTES, History, MAX_RECORDED_BYTES, Record};
 pub use self::session::{InputBudget, Session};
 pub(crate) use self::trail::{Step, Trail};

@@ -18,8 +18,6 @@ use crate::upstream::{Event, Upstream};
 /// The system wakes nobody for an acknowledgement, so it is asked after pauses that double. A busy client's next request comes first.
 const FIRST_PAUSE: Duration = Duration::from_millis(25);
 const LONGEST_PAUSE: Duration = Duration::from_millis(400);
-/// No machine vanishes and starts again within this time.
-const MIN_REBOOT: Duration = Duration::from_secs(2);
 /// How long acknowledgements are awaited after the end of the input. That also ends when this node gives up on a silent host.
 const HALF_CLOSED_LIMIT: Duration = Duration::from_secs(5);
 
@@ -39,20 +37,17 @@ pub(crate) struct Acknowledgements<'a> {
     /// The oldest first. The socket's buffer bounds them.
     awaited: RefCell<VecDeque<Position>>,
     added: Notify,
-    last_input: Cell<Instant>,
     input_ended_at: Cell<Option<Instant>>,
 }
 
 impl<'a> Acknowledgements<'a> {
     pub(crate) fn new(socket: &'a Socket, id: ClientId, upstream: &'a Upstream) -> Self {
-        let last_input = Cell::new(Instant::now());
         Self {
             socket,
             id,
             upstream,
             awaited: RefCell::default(),
             added: Notify::new(),
-            last_input,
             input_ended_at: Cell::new(None),
         }
     }
@@ -85,18 +80,10 @@ impl<'a> Acknowledgements<'a> {
         }
     }
 
-    /// Input shows that the client has gone on, so the executor must know before which replies it had.
-    pub(crate) async fn handle_input(&self) {
-        self.last_input.set(Instant::now());
-        self.report().await;
-    }
-
     /// A client that has closed only its own half still receives replies, so only an error ends the wait for them.
-    pub(crate) async fn handle_end(&self, error: Option<&io::Error>) {
-        // Some libraries close a connection by resetting it, which overtakes their acknowledgement. So does a restarted machine.
+    pub(crate) async fn handle_end(&self, error: Option<&io::Error>, is_reset_deliberate: bool) {
         let is_reset = error.is_some_and(|error| error.kind() == io::ErrorKind::ConnectionReset);
-        let was_just_there = self.last_input.get().elapsed() < MIN_REBOOT;
-        if is_reset && was_just_there {
+        if is_reset && is_reset_deliberate {
             self.report_up_to(|| None).await;
         } else {
             self.report().await;
@@ -118,11 +105,12 @@ impl<'a> Acknowledgements<'a> {
         !self.awaited.borrow().is_empty()
     }
 
-    async fn report(&self) -> bool {
+    /// Returns whether there was anything to report.
+    pub(crate) async fn report(&self) -> bool {
         self.report_up_to(|| self.socket.acknowledged_bytes()).await
     }
 
-    /// Returns whether there was anything to report. Without a count of acknowledged bytes, all that is written has arrived.
+    /// Without a count of acknowledged bytes, all that is written has arrived.
     async fn report_up_to(&self, acknowledged_bytes: impl FnOnce() -> Option<u64>) -> bool {
         if !self.awaits_any() {
             return false;
@@ -171,7 +159,7 @@ mod tests {
         let (upstream, mut events) = mpsc::channel(1);
         let acknowledgements = Acknowledgements::new(served.socket(), ClientId(1), &upstream);
         acknowledgements.expect(7);
-        acknowledgements.handle_input().await;
+        acknowledgements.report().await;
         // Other systems do not tell.
         assert_eq!(events.is_empty(), served.socket().acknowledged_bytes().is_some());
 
@@ -183,20 +171,17 @@ mod tests {
     #[tokio::test]
     async fn only_the_reset_of_a_client_that_was_just_there_stands_for_an_acknowledgement() {
         use io::ErrorKind::{ConnectionReset, TimedOut};
-        for (error, idle, has_arrived) in [
-            (Some(ConnectionReset), Duration::ZERO, true),
-            (Some(ConnectionReset), MIN_REBOOT, false),
-            (Some(TimedOut), Duration::ZERO, false),
-            (None, Duration::ZERO, false),
+        for (error, is_deliberate, has_arrived) in [
+            (Some(ConnectionReset), true, true),
+            (Some(ConnectionReset), false, false),
+            (Some(TimedOut), true, false),
+            (None, true, false),
         ] {
             let (_client, served) = overfilled().await;
             let (upstream, events) = mpsc::channel(1);
-            tokio::time::pause();
             let acknowledgements = Acknowledgements::new(served.socket(), ClientId(1), &upstream);
             acknowledgements.expect(7);
-            tokio::time::advance(idle).await;
-            acknowledgements.handle_end(error.map(io::Error::from).as_ref()).await;
-            tokio::time::resume();
+            acknowledgements.handle_end(error.map(io::Error::from).as_ref(), is_deliberate).await;
             assert_eq!(!events.is_empty(), has_arrived || served.socket().acknowledged_bytes().is_none(), "{error:?}");
             assert_eq!(acknowledgements.awaits_any(), error.is_none() && events.is_empty());
         }

@@ -8,11 +8,12 @@ use std::time::Duration;
 
 use bytes::BytesMut;
 use raft_net::Socket;
-use redis_engine::{ClientId, Dispatch, Notice, Reason, Session};
+use redis_engine::{ClientId, Clock, Dispatch, Notice, Presence, Reason, Session};
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, ReadBuf};
 use tokio::time::sleep;
 
 use crate::acknowledgements::Acknowledgements;
+use crate::clock::SystemClock;
 use crate::upstream::{Event, Mailbox, Outlet, Upstream};
 
 const CONGESTED_READ_BYTES: usize = 4 << 10;
@@ -41,6 +42,8 @@ pub(crate) struct Attachment<'a> {
     pub(crate) outlet: &'a Outlet,
     pub(crate) mailbox: &'a Mailbox,
     pub(crate) session: Option<&'a RefCell<Session>>,
+    pub(crate) presence: &'a RefCell<Presence>,
+    pub(crate) clock: SystemClock,
 }
 
 impl Attachment<'_> {
@@ -57,7 +60,7 @@ impl Attachment<'_> {
             biased;
             () = self.mailbox.killed.notified() => Ending::Broken(None),
             written = self.write(writer, &acknowledgements) => written.unwrap_or_else(broken_by),
-            error = self.read(reader, unanswered, &acknowledgements) => broken_by(error),
+            ending = self.read(reader, unanswered, &acknowledgements) => ending,
             never = acknowledgements.keep_reporting() => match never {},
             () = self.outstay() => Ending::Broken(Some(Reason::RELAY_LOST)),
         }
@@ -66,10 +69,13 @@ impl Attachment<'_> {
     /// Returns when a connection that cannot move has had its time to read the last replies.
     async fn outstay(&self) {
         self.outlet.upstream.closed().await;
+        sleep(LINGER).await;
+
         if self.outlet.settled().is_some() {
+            // Its client may read only after it has written everything. The session limits what it keeps of that.
+            self.mailbox.window.remove_limit();
             std::future::pending::<()>().await;
         }
-        sleep(LINGER).await;
     }
 
     async fn report(&self, event: Event) {
@@ -83,7 +89,7 @@ impl Attachment<'_> {
         reader: &mut (impl AsyncRead + Unpin),
         unanswered: BytesMut,
         acknowledgements: &Acknowledgements<'_>,
-    ) -> io::Error {
+    ) -> Ending {
         let window = &self.mailbox.window;
         for input in unanswered.chunks(MAX_READ_BYTES) {
             window.room().await;
@@ -94,26 +100,42 @@ impl Attachment<'_> {
 
         loop {
             window.room().await;
-            match read_some(reader, &self.outlet.upstream).await {
-                Ok(input) if !input.is_empty() => {
-                    // At once, since this future may be dropped at its next wait.
-                    if let Some(session) = self.session {
-                        session.borrow_mut().note_input(&input);
-                    }
+            let input = match read_some(reader, &self.outlet.upstream).await {
+                Ok(input) if !input.is_empty() => input,
+                ended => return self.end_input(ended.err(), acknowledgements).await,
+            };
 
-                    window.spend(input.len());
-                    acknowledgements.handle_input().await;
-                    self.report(Event::Input(input)).await;
-                }
-                // Some libraries close a connection by resetting it. To the executor, the client has then ended it like any other.
-                ended => {
-                    acknowledgements.handle_end(ended.as_ref().err()).await;
-                    self.report(Event::InputEnded).await;
-                    let Err(error) = ended else { return std::future::pending().await };
-                    return error;
-                }
+            // At once, since this future may be dropped at its next wait.
+            if let Err(reason) = self.keep(&input) {
+                return Ending::Broken(Some(reason));
             }
+            window.spend(input.len());
+
+            // Input shows that the client has gone on, so the executor must know before which replies it had.
+            acknowledgements.report().await;
+            self.report(Event::Input(input)).await;
         }
+    }
+
+    /// Fails if the input can reach neither this upstream nor the next.
+    fn keep(&self, input: &[u8]) -> Result<(), Reason> {
+        self.presence.borrow_mut().note_input(self.clock.monotonic());
+
+        let Some(mut session) = self.session.map(RefCell::borrow_mut) else { return Ok(()) };
+        session.note_input(input);
+        if self.mailbox.window.is_unlimited() { session.check_resending(None) } else { Ok(()) }
+    }
+
+    /// Some libraries close a connection by resetting it. To the executor, the client has then ended it like any other.
+    async fn end_input(&self, error: Option<io::Error>, acknowledgements: &Acknowledgements<'_>) -> Ending {
+        self.presence.borrow_mut().note_end();
+
+        let is_reset_deliberate = self.presence.borrow().is_reset_deliberate(self.clock.monotonic());
+        acknowledgements.handle_end(error.as_ref(), is_reset_deliberate).await;
+        self.report(Event::InputEnded).await;
+
+        let Some(error) = error else { return std::future::pending().await };
+        broken_by(error)
     }
 
     /// Returns when all is written that the client will get from this upstream.
@@ -175,7 +197,10 @@ fn broken_by(error: io::Error) -> Ending {
     Ending::Broken((error.kind() == io::ErrorKind::TimedOut).then_some(Reason::STALLED))
 }
 
-fn read_some(reader: &mut (impl AsyncRead + Unpin), upstream: &Upstream) -> impl Future<Output = io::Result<BytesMut>> {
+pub(crate) fn read_some(
+    reader: &mut (impl AsyncRead + Unpin),
+    upstream: &Upstream,
+) -> impl Future<Output = io::Result<BytesMut>> {
     std::future::poll_fn(|context| {
         SCRATCH.with_borrow_mut(|scratch| {
             // Each of thousands of connections may wait for a congested upstream with what it has read.

@@ -5,13 +5,14 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use raft_net::Stream;
-use redis_engine::{InputBudget, Reason, Session, SessionId};
-use tokio::io::AsyncWriteExt;
+use raft_net::{Socket, Stream};
+use redis_engine::{ClientId, Clock, Contact, InputBudget, Presence, Reason, Session, SessionId};
+use tokio::io::{AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
-use crate::attachment::{Attachment, Ending, LINGER};
+use crate::attachment::{Attachment, Ending, LINGER, read_some};
+use crate::clock::SystemClock;
 use crate::closed::{Closed, NO_NEXT_LEADER};
 use crate::node::{Caller, ClientGuard};
 use crate::upstream::{Event, Mailbox, Opening, Outlet, Switch};
@@ -26,50 +27,120 @@ pub(crate) struct Connections {
     pub(crate) stopping: CancellationToken,
     /// How long a new connection waits for a leader.
     pub(crate) patience: Duration,
+    pub(crate) clock: SystemClock,
+    pub(crate) contact: RefCell<Contact>,
+}
+
+/// What stays of a connection from one upstream to the next.
+struct Connection {
+    socket: Socket,
+    reader: ReadHalf<Stream>,
+    writer: WriteHalf<Stream>,
+    session: RefCell<Session>,
+    presence: RefCell<Presence>,
+}
+
+impl Connection {
+    /// Checks that what has waited for a leader may go to `outlet`.
+    async fn check_resending(&mut self, outlet: &Outlet, absent_until: Option<Duration>) -> Result<(), Reason> {
+        let presence = self.presence.get_mut();
+        if self.socket.has_peer_closed() {
+            presence.note_end();
+        }
+        let doubt = presence.doubt(absent_until);
+
+        // What still lies in the socket has waited too.
+        if doubt.is_some()
+            && let Ok(Ok(input)) = timeout(Duration::ZERO, read_some(&mut self.reader, &outlet.upstream)).await
+        {
+            self.session.get_mut().note_input(&input);
+        }
+        self.session.get_mut().check_resending(doubt)
+    }
 }
 
 impl Connections {
     /// Serves a client until its connection ends, or no upstream can go on with it.
-    pub(crate) async fn serve(&self, stream: Stream, caller: Caller, guard: Rc<dyn ClientGuard>, mut outlet: Outlet) {
-        let socket = stream.socket().clone();
-        // The executor limits what a client has not read. A worker may be busy for minutes.
-        let _ = socket.allow_slow_reader();
-        let (mut reader, mut writer) = tokio::io::split(stream);
-
+    pub(crate) async fn serve(
+        &self,
+        stream: Stream,
+        caller: Caller,
+        guard: Rc<dyn ClientGuard>,
+        mut outlet: Outlet,
+        has_awaited_leader: bool,
+    ) {
         let id = self.switch.next_client();
-        let session_id = SessionId { gateway: self.gateway, connection: id.0 };
-        let session = RefCell::new(Session::new(session_id, Rc::clone(&self.budget)));
+        let mut connection = self.open(stream, id);
         let mut mailbox = Rc::new(Mailbox::of_client(&guard));
+        let mut verdict = if has_awaited_leader { connection.check_resending(&outlet, None).await } else { Ok(()) };
 
         loop {
-            let kept = outlet.settled.is_some().then_some(&session);
-            let (ticket, unanswered) = session.borrow().attach(outlet.generation);
-            let opening = Box::new(Opening {
-                caller: caller.clone(),
-                entrance: guard.entrance(),
-                ticket: kept.map(|_| ticket),
-                mailbox: Rc::clone(&mailbox),
-            });
-            let _ = outlet.upstream.send((id, Event::Opened(opening))).await;
-
-            let attachment = Attachment { id, socket: &socket, outlet: &outlet, mailbox: &mailbox, session: kept };
-            let ending = attachment.serve(&mut reader, &mut writer, unanswered).await;
-            let _ = outlet.upstream.send((id, Event::Closed)).await;
+            if let Err(reason) = verdict {
+                break self.closed.add_one(reason, caller.address);
+            }
 
             // The executor counts the connections that it ends.
-            outlet = match ending {
+            outlet = match self.attach(id, &mut connection, (&caller, &*guard), &outlet, &mailbox).await {
                 Ending::Closed => break,
                 Ending::Broken(None) => return,
                 Ending::Broken(Some(reason)) => return self.closed.add_one(reason, caller.address),
-                Ending::Detached => match self.next_outlet(outlet, &session).await {
+                Ending::Detached => match self.next_outlet(outlet, &connection.session).await {
                     Ok(next) => next,
                     Err(reason) => break self.closed.add_one(reason, caller.address),
                 },
             };
             mailbox = Rc::new(mailbox.successor());
+
+            let absent_until = self.absent_until(&connection.socket);
+            verdict = connection.check_resending(&outlet, absent_until).await;
         }
 
-        finish(reader.unsplit(writer), b"").await;
+        finish(connection.reader.unsplit(connection.writer), b"").await;
+    }
+
+    fn open(&self, stream: Stream, id: ClientId) -> Connection {
+        let socket = stream.socket().clone();
+        // The executor limits what a client has not read. A worker may be busy for minutes.
+        let _ = socket.allow_slow_reader();
+        let (reader, writer) = tokio::io::split(stream);
+
+        let session = Session::new(SessionId { gateway: self.gateway, connection: id.0 }, Rc::clone(&self.budget));
+        Connection { socket, reader, writer, session: RefCell::new(session), presence: RefCell::default() }
+    }
+
+    /// Serves the connection at one upstream.
+    async fn attach(
+        &self,
+        id: ClientId,
+        connection: &mut Connection,
+        (caller, guard): (&Caller, &dyn ClientGuard),
+        outlet: &Outlet,
+        mailbox: &Rc<Mailbox>,
+    ) -> Ending {
+        let Connection { socket, reader, writer, session, presence } = connection;
+        presence.get_mut().note_attachment(self.clock.monotonic());
+        let (ticket, unanswered) = session.get_mut().attach(outlet.generation);
+        let session = outlet.settled.is_some().then_some(&*session);
+
+        let opening = Box::new(Opening {
+            caller: caller.clone(),
+            entrance: guard.entrance(),
+            ticket: session.map(|_| ticket),
+            mailbox: Rc::clone(mailbox),
+        });
+        let _ = outlet.upstream.send((id, Event::Opened(opening))).await;
+
+        let attachment = Attachment { id, socket, outlet, mailbox, session, presence, clock: self.clock };
+        let ending = attachment.serve(reader, writer, unanswered).await;
+        let _ = outlet.upstream.send((id, Event::Closed)).await;
+        ending
+    }
+
+    /// A follower that has stood still may never have missed its leader, and only lose its link when it wakes.
+    fn absent_until(&self, socket: &Socket) -> Option<Duration> {
+        let since_standstill = socket.time_since_standstill().filter(|time| *time < 2 * self.patience);
+        let woke_at = since_standstill.map(|time| self.clock.monotonic().saturating_sub(time));
+        self.contact.borrow().absent_until().max(woke_at)
     }
 
     async fn next_outlet(&self, former: Outlet, session: &RefCell<Session>) -> Result<Outlet, Reason> {

@@ -6,7 +6,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use redis_engine::{ClientId, Executor, Mode, Peer, Reason, Request, Round, Settings, Statistics, User};
+use redis_engine::{
+    Arrival, ClientEvent, ClientId, Event, Executor, Mode, Peer, Reason, Request, Round, Settings, Setup, Statistics,
+    User,
+};
 use redis_state::{Entry, Progress, State};
 use tokio::sync::watch;
 use tokio::task::{JoinSet, yield_now};
@@ -17,7 +20,7 @@ use crate::clock::SystemClock;
 use crate::closed::{Closed, DISK_HAS_SPACE, EPOCH_ENDED};
 use crate::host::NodeHost;
 use crate::node::{self, Caller, Node, Route, View};
-use crate::upstream::{Event, Events, MAX_EVENTS, Mailbox, Opening, Settled};
+use crate::upstream::{self, Events, MAX_EVENTS, Mailbox, Opening, Settled};
 
 /// How long an executor whose node has lost the leadership waits for the commit of what it has run.
 const DRAIN_LIMIT: Duration = Duration::from_millis(500);
@@ -41,6 +44,8 @@ enum Answer {
 
 pub(crate) struct Epoch<N> {
     node: Rc<N>,
+    /// The part that this node's own sessions have in common.
+    gateway: u64,
     executor: Executor,
     clock: SystemClock,
     connections: BTreeMap<ClientId, (Caller, Rc<Mailbox>)>,
@@ -64,6 +69,7 @@ impl<N: Node> Epoch<N> {
     /// Begins the next epoch; `None` if that fails.
     pub(crate) async fn begin(
         node: &Rc<N>,
+        gateway: u64,
         settings: &Settings,
         statistics: &Arc<Mutex<Statistics>>,
         closed: &Arc<Closed>,
@@ -71,34 +77,38 @@ impl<N: Node> Epoch<N> {
         node.prepare_to_serve().await?;
         let hold = node.hold_leadership().await;
         let clock = SystemClock { start: Instant::now() };
-        let seed = getrandom::u64().unwrap_or_default();
         let is_read_only = node.condition().is_disk_full;
-        let mut executor = if node.mode() == Mode::Sentinel {
-            Executor::read_only(State::default().read_only_draft(), settings.clone(), Box::new(clock), seed)
+        let is_sentinel = node.mode() == Mode::Sentinel;
+
+        let draft = if is_sentinel {
+            State::default().read_only_draft()
         } else if is_read_only {
             let draft = node.read_only_draft().await?;
             info!("executing only the reads of Redis clients, because the disk is full");
-            Executor::read_only(draft, settings.clone(), Box::new(clock), seed)
+            draft
         } else {
             let epoch = node.propose(Entry::Begin.encode()).await?.epoch;
             let draft = node.draft(epoch).await?;
             info!(epoch, "executing the commands of Redis clients");
-            Executor::new(draft, settings.clone(), Box::new(clock), seed ^ epoch)
+            draft
         };
-        executor.set_mode(node.mode());
-        executor.set_appearance(node.appearance());
-        executor.set_election_timeout(*node.election_timeout().start());
-        executor.set_host(Box::new(NodeHost { node: Rc::clone(node), closed: Arc::clone(closed) }));
 
-        let has_sessions = node.mode() != Mode::Sentinel;
-        if has_sessions {
-            executor.enable_sessions(node::patience(&**node));
-        }
-        let settled = has_sessions.then(|| Settled::new(executor.settled().into()));
+        let setup = Setup {
+            mode: node.mode(),
+            appearance: node.appearance(),
+            is_read_only: is_read_only || is_sentinel,
+            patience: (!is_sentinel).then(|| node::patience(&**node)),
+        };
+        let seed = getrandom::u64().unwrap_or_default() ^ draft.sealed().epoch;
+        let mut executor = Executor::start(draft, settings.clone(), Box::new(clock), seed, setup);
+        executor.step(Event::ElectionTimeout(*node.election_timeout().start()));
+        executor.step(Event::Host(Box::new(NodeHost { node: Rc::clone(node), closed: Arc::clone(closed) })));
+        let settled = (!is_sentinel).then(|| Settled::new(executor.settled().into()));
 
         let statistics = (Arc::clone(statistics), *statistics.lock().unwrap_or_else(PoisonError::into_inner));
         Some(Self {
             node: Rc::clone(node),
+            gateway,
             executor,
             clock,
             connections: BTreeMap::new(),
@@ -122,8 +132,7 @@ impl<N: Node> Epoch<N> {
     }
 
     /// Serves them until the node can stop without a job being repeated.
-    pub(crate) async fn prepare_to_stop(&mut self, gateway: u64, events: &mut Events) {
-        self.executor.set_stopping_gateway(gateway);
+    pub(crate) async fn prepare_to_stop(&mut self, events: &mut Events) {
         self.is_stopping = true;
         let limit = HANDOVER_LIMIT + self.executor.round_trip() * HANDOVER_ROUND_TRIPS;
         let _ = timeout(limit, self.run_until(events, |epoch| epoch.executor.is_ready_to_hand_over())).await;
@@ -131,14 +140,14 @@ impl<N: Node> Epoch<N> {
 
     /// Executes nothing more, and ends the epoch when what has run is committed, or cannot be soon.
     pub(crate) async fn drain(&mut self, events: &mut Events, reason: Reason) {
-        self.executor.drain();
+        self.executor.step(Event::Deposed);
         let limit = DRAIN_LIMIT + self.executor.round_trip() * DRAIN_ROUND_TRIPS;
         let _ = timeout(limit, self.run_until(events, |_| false)).await;
         self.report_statistics(Statistics { clients: 0, blocked_clients: 0, ..self.executor.statistics() });
         self.statistics = None;
         self.answers = JoinSet::new();
         self.hold = None;
-        self.executor.end(reason);
+        self.executor.step(Event::Ended(reason));
         self.report_requests();
     }
 
@@ -153,7 +162,7 @@ impl<N: Node> Epoch<N> {
         self.follow(&mut view);
         let mut timer = std::pin::pin!(sleep_until(Instant::now()));
         loop {
-            self.executor.set_reporting(self.node.reporting());
+            self.executor.step(Event::Reporting(self.node.reporting()));
             let round = self.executor.work();
             self.report_requests();
             self.carry_out(round);
@@ -181,7 +190,7 @@ impl<N: Node> Epoch<N> {
                 () = &mut timer => {}
             }
             if let Some(quota_bytes) = self.node.quota_bytes() {
-                self.executor.set_quota_bytes(quota_bytes);
+                self.executor.step(Event::QuotaBytes(quota_bytes));
             }
             while let Some(Ok(answer)) = self.answers.try_join_next() {
                 self.handle_answer(answer);
@@ -196,26 +205,24 @@ impl<N: Node> Epoch<N> {
 
     fn follow(&mut self, view: &mut watch::Receiver<View>) {
         let cluster = view.borrow_and_update().cluster.clone();
-        match self.node.topology() {
-            Some(topology) => self.executor.set_topology(cluster, topology),
-            None => self.executor.set_cluster(cluster),
-        }
+        self.executor.step(Event::Cluster(Box::new((cluster, self.node.topology()))));
         let condition = self.node.condition();
-        self.executor.set_disk_full(condition.is_disk_full);
+        self.executor.step(Event::DiskFull(condition.is_disk_full));
 
         let has_ended = self.statistics.is_none();
         let still_leads = matches!(view.borrow().route, Route::Own { .. }) && !has_ended;
         if condition.is_handing_over || self.is_stopping {
             self.is_handing_over = true;
-            self.executor.prepare_handover();
+            let leaving_gateway = (condition.is_leaving || self.is_stopping).then_some(self.gateway);
+            self.executor.step(Event::HandoverPlanned { leaving_gateway });
         } else if still_leads && std::mem::take(&mut self.is_handing_over) {
-            self.executor.cancel_handover();
+            self.executor.step(Event::HandoverCancelled);
             let node = Rc::clone(&self.node);
             self.answers.spawn_local(async move { Answer::Hold(node.hold_leadership().await) });
         }
     }
 
-    fn carry_out(&mut self, Round { requests, dispatches, logins }: Round) {
+    fn carry_out(&mut self, Round { requests, dispatches, logins, closures }: Round) {
         // Tasks start in the order of their creation. So the entries stay in order, and travel while the replies are written.
         for request in requests {
             let node = Rc::clone(&self.node);
@@ -237,7 +244,7 @@ impl<N: Node> Epoch<N> {
             settled.set(self.executor.settled());
         }
 
-        for (reason, closures) in self.executor.take_closures() {
+        for (reason, closures) in closures {
             self.closed.add(reason, closures);
         }
         for login in logins {
@@ -250,39 +257,36 @@ impl<N: Node> Epoch<N> {
 
     fn handle_answer(&mut self, answer: Answer) {
         match answer {
-            Answer::Node(request, progress) => self.executor.handle_answer(&request, progress),
-            Answer::Login(id, result) => self.executor.handle_login(id, result),
+            Answer::Node(request, progress) => self.executor.step(Event::Answer(request, progress)),
+            Answer::Login(id, result) => self.executor.step(Event::Client(id, ClientEvent::LoggedIn(result))),
             Answer::Hold(hold) => self.hold = hold,
         }
     }
 
-    fn handle_event(&mut self, id: ClientId, event: Event) {
-        match event {
-            Event::Opened(opening) => {
-                let Opening { caller, entrance, ticket, mailbox } = *opening;
-                let peer = Peer { address: caller.address, user: self.node.user(&caller) };
-                match ticket {
-                    Some(ticket) => self.executor.handle_attached(id, peer, &ticket),
-                    None => self.executor.handle_connected(id, peer),
-                }
-                self.executor.set_entrance(id, entrance);
-                self.connections.insert(id, (caller, mailbox));
+    fn handle_event(&mut self, id: ClientId, event: upstream::Event) {
+        let event = match event {
+            upstream::Event::Opened(opening) => self.admit(id, *opening),
+            upstream::Event::Input(bytes) => ClientEvent::Input(bytes),
+            upstream::Event::InputEnded => ClientEvent::InputEnded,
+            upstream::Event::Written { bytes, has_arrived } => ClientEvent::Written { bytes, has_arrived },
+            upstream::Event::ReplyWindow(bytes) => ClientEvent::ReplyWindow(bytes),
+            upstream::Event::Lost => ClientEvent::Lost,
+            upstream::Event::Closed => ClientEvent::Closed,
+            upstream::Event::Leaving(all) => {
+                return all.into_iter().for_each(|id| self.executor.step(Event::Client(id, ClientEvent::Leaving)));
             }
-            Event::Input(bytes) => self.executor.handle_input(id, bytes),
-            Event::InputEnded => self.executor.handle_input_ended(id),
-            Event::Written { bytes, has_arrived: true } => self.executor.handle_written(id, bytes),
-            Event::Written { bytes, has_arrived: false } => self.executor.handle_written_in_doubt(id, bytes),
-            Event::ReplyWindow(bytes) => self.executor.set_reply_window(id, bytes),
-            Event::Leaving(all) => all.into_iter().for_each(|id| self.executor.handle_leaving(id)),
-            Event::Lost => {
-                self.connections.remove(&id);
-                self.executor.handle_lost(id);
-            }
-            Event::Closed => {
-                self.connections.remove(&id);
-                self.executor.handle_disconnected(id);
-            }
+        };
+
+        if matches!(event, ClientEvent::Lost | ClientEvent::Closed) {
+            self.connections.remove(&id);
         }
+        self.executor.step(Event::Client(id, event));
+    }
+
+    fn admit(&mut self, id: ClientId, Opening { caller, entrance, ticket, mailbox }: Opening) -> ClientEvent {
+        let peer = Peer { address: caller.address, user: self.node.user(&caller) };
+        self.connections.insert(id, (caller, mailbox));
+        ClientEvent::Opened(Box::new(Arrival { peer, ticket, entrance }))
     }
 
     fn report_requests(&mut self) {

@@ -1,6 +1,6 @@
 //! The gateway's thread. It has one upstream at a time, which follows the leadership.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::io;
 use std::rc::Rc;
@@ -8,14 +8,15 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use raft_net::Stream;
-use redis_engine::{InputBudget, Mode, Reason, Settings, Statistics, Usage};
+use redis_engine::{Clock, InputBudget, Mode, Reason, Settings, Statistics, Usage};
 use tokio::sync::mpsc;
 use tokio::task::LocalSet;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::TaskTracker;
 use tracing::{debug, warn};
 
+use crate::clock::SystemClock;
 use crate::closed::{Closed, LEADER_CHANGED, OUT_OF_FILES, refused};
 use crate::connection::{self, Connections};
 use crate::epoch::Epoch;
@@ -101,6 +102,8 @@ impl Gateway {
                 closed: Arc::clone(&closed),
                 stopping: stopping.clone(),
                 patience: node::patience(&node),
+                clock: SystemClock { start: Instant::now() },
+                contact: RefCell::default(),
             });
             let thread = Thread {
                 node: Rc::new(node),
@@ -238,11 +241,15 @@ impl<N: Node> Thread<N> {
 
         let shared = Rc::clone(&self.shared);
         let view = self.node.view();
+        let first_term = view.borrow().route.term();
         self.connections.spawn_local(async move {
             let Connections { ref switch, ref closed, patience, .. } = *shared;
             match arrival {
                 Arrival::Client(stream, caller, guard) => match switch.outlet(0, patience).await {
-                    Some(outlet) => shared.serve(stream, caller, guard.into(), outlet).await,
+                    Some(outlet) => {
+                        let has_awaited_leader = view.borrow().route.term() != first_term;
+                        shared.serve(stream, caller, guard.into(), outlet, has_awaited_leader).await;
+                    }
                     None => {
                         let error = if view.borrow().route == Route::BelowLevel { BELOW_LEVEL } else { NO_LEADER };
                         closed.add_one(refused(error), caller.address);
@@ -263,6 +270,8 @@ impl<N: Node> Thread<N> {
     /// Opens the upstream that the present route needs, and runs it until it fails or the route changes.
     async fn run_upstream(&self) {
         let route = self.node.view().borrow().route.clone();
+        self.shared.contact.borrow_mut().note_leader(self.shared.clock.monotonic(), route.term());
+
         match &route {
             Route::Unknown | Route::BelowLevel => _ = self.during(&route, std::future::pending::<()>()).await,
             Route::Own { .. } => _ = self.execute(&route).await,
@@ -301,14 +310,14 @@ impl<N: Node> Thread<N> {
             if !self.node.view().borrow().is_used {
                 self.switch.demanded().await;
             }
-            Epoch::begin(&self.node, &self.settings, &self.statistics, &self.closed).await
+            Epoch::begin(&self.node, self.shared.gateway, &self.settings, &self.statistics, &self.closed).await
         };
         let mut epoch = self.during(route, beginning).await??;
         let mut events = self.switch.open(epoch.settled.clone());
         let interruption = if self.node.mode() == Mode::Sentinel { Reason::STOPPING } else { LEADER_CHANGED };
         let reason = self.during(route, epoch.serve(&mut events)).await.unwrap_or(interruption);
         if self.stopping.is_cancelled() {
-            epoch.prepare_to_stop(self.shared.gateway, &mut events).await;
+            epoch.prepare_to_stop(&mut events).await;
         }
         self.switch.close();
         epoch.drain(&mut events, reason).await;
@@ -320,6 +329,9 @@ impl<N: Node> Thread<N> {
         let Some(()) = self.during(route, self.switch.demanded()).await else { return Ok(()) };
         let opened = self.switch.while_dialling(self.during(route, self.open_link(&leader))).await;
         let Some(link) = opened.transpose()? else { return Ok(()) };
+        let serves_since = self.shared.clock.monotonic().saturating_sub(link.executor_age);
+        self.shared.contact.borrow_mut().note_executor(serves_since, *self.node.election_timeout().end());
+
         let gauge = Rc::clone(&link.gauge);
         let ending = CancellationToken::new();
         let events = self.switch.open(link.settled.clone());

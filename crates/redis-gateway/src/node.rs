@@ -141,6 +141,8 @@ pub struct Condition {
     pub is_disk_full: bool,
     /// Whether it wants to transfer its leadership.
     pub is_handing_over: bool,
+    /// Whether that is because it is being removed from the cluster.
+    pub is_leaving: bool,
 }
 
 /// What a node knows about its cluster.
@@ -178,6 +180,16 @@ pub enum Route {
         /// The term in which it leads.
         term: u64,
     },
+}
+
+impl Route {
+    /// That of the leader.
+    pub(crate) const fn term(&self) -> Option<u64> {
+        match self {
+            Self::Unknown | Self::BelowLevel => None,
+            Self::Own { term } | Self::Leader { term, .. } => Some(*term),
+        }
+    }
 }
 
 /// What the node that has accepted a connection knows about its other side. A relay passes it on.

@@ -10,6 +10,7 @@ use redis_engine::topology::Entrance;
 use redis_engine::{ClientId, Delivery, Dispatch, Ticket, Usage};
 use redis_state::Progress;
 use tokio::sync::{Notify, mpsc, watch};
+use tokio::time::Instant;
 
 use crate::node::{Caller, ClientGuard};
 use crate::window::Window;
@@ -63,6 +64,7 @@ pub(crate) struct Outlet {
     pub(crate) generation: u64,
     /// `None` if its executor knows no sessions.
     pub(crate) settled: Option<Settled>,
+    pub(crate) opened_at: Instant,
 }
 
 impl Outlet {
@@ -181,7 +183,8 @@ impl Switch {
     pub(crate) fn open(&self, settled: Option<Settled>) -> Events {
         let (upstream, events) = mpsc::channel(MAX_EVENTS);
         self.last_generation.update(|generation| generation + 1);
-        self.present.send_replace(Some(Outlet { upstream, generation: self.last_generation.get(), settled }));
+        let generation = self.last_generation.get();
+        self.present.send_replace(Some(Outlet { upstream, generation, settled, opened_at: Instant::now() }));
         events
     }
 

@@ -32,6 +32,7 @@ pub(crate) struct Window {
     awaits_credit_since: Cell<Option<Instant>>,
     /// Whether the last credit has waited for little else than the link. Otherwise more input would only pile up at the executor.
     is_limited_by_link: Cell<bool>,
+    is_unlimited: Cell<bool>,
     credited: Notify,
 }
 
@@ -61,6 +62,16 @@ impl Window {
         }
     }
 
+    /// For an upstream that has ended, and so gives no more credit.
+    pub(crate) fn remove_limit(&self) {
+        self.is_unlimited.set(true);
+        self.credited.notify_one();
+    }
+
+    pub(crate) const fn is_unlimited(&self) -> bool {
+        self.is_unlimited.get()
+    }
+
     /// Returns when more may be read.
     pub(crate) async fn room(&self) {
         while self.is_full() {
@@ -86,7 +97,7 @@ impl Window {
     fn is_full(&self) -> bool {
         let has_room = |advance: &Rc<Advance>| advance.used_bytes.get() < advance.max_bytes.get();
         let may_go_beyond = self.is_limited_by_link.get() && self.advance.get().is_some_and(has_room);
-        self.used_bytes.get() >= WINDOW_BYTES && !may_go_beyond
+        self.used_bytes.get() >= WINDOW_BYTES && !may_go_beyond && !self.is_unlimited.get()
     }
 }
 

@@ -5,6 +5,7 @@ mod accounts;
 mod browser;
 mod diagnostics;
 mod failover;
+mod leaving;
 mod moving;
 mod names;
 mod password;

@@ -31,6 +31,12 @@ impl Counter {
         Self { node, count, thread }
     }
 
+    /// Returns `false` if the connection ends first.
+    fn passes(&self, number: u64) -> bool {
+        until(|| self.count.load(Ordering::SeqCst), |count| *count > number || self.thread.is_finished());
+        !self.thread.is_finished()
+    }
+
     /// Waits for the end of the connection, and fails if a reply was wrong.
     pub(crate) fn finish(self) {
         self.thread.join().unwrap();
@@ -40,8 +46,7 @@ impl Counter {
 /// The second reply from now on is that of a later command.
 pub(crate) fn wait_for_replies<'a>(counters: impl Iterator<Item = &'a Counter>) {
     for (counter, before) in Vec::from_iter(counters.map(|counter| (counter, counter.count.load(Ordering::SeqCst)))) {
-        until(|| counter.count.load(Ordering::SeqCst), |count| *count > before + 2 || counter.thread.is_finished());
-        assert!(!counter.thread.is_finished(), "a connection of node {} has ended", counter.node);
+        assert!(counter.passes(before + 2), "a connection of node {} has ended", counter.node);
     }
 }
 
@@ -59,10 +64,6 @@ fn no_connection_of_a_surviving_node_ends_and_every_counter_is_exact() {
             0 => {
                 cluster.node(leader).kill();
                 cluster.node(leader).start();
-                for (key, counter) in counters.iter_mut().enumerate().filter(|(_, counter)| counter.node == leader) {
-                    let next = increment(&cluster, leader, format!("{key}:{change}"));
-                    std::mem::replace(counter, next).finish();
-                }
             }
             1 => {
                 cluster.node(leader).pause();
@@ -70,6 +71,15 @@ fn no_connection_of_a_surviving_node_ends_and_every_counter_is_exact() {
                 cluster.node(leader).resume();
             }
             _ => drop(until(|| cluster.ctl().run(&["leader", "transfer"]), |answer| answer.code == 0)),
+        }
+
+        // A node that was paused cannot know whether its clients still wait, so it may close them too.
+        let has_failed = |node| node == leader && change % 3 < 2;
+        for (key, counter) in counters.iter_mut().enumerate().filter(|(_, counter)| has_failed(counter.node)) {
+            if !counter.passes(counter.count.load(Ordering::SeqCst) + 2) {
+                let next = increment(&cluster, leader, format!("{key}:{change}"));
+                std::mem::replace(counter, next).finish();
+            }
         }
         wait_for_replies(counters.iter());
     }

@@ -235,6 +235,8 @@ counts! {
     RedisResumedInFlight => "of those, with commands in flight",
     RedisResumedSubscriber => "of those, subscribers",
     RedisNotResumed => "Redis connections that an executor could not resume",
+    RedisWriteLeftBehind => "Redis clients that left a write at a node without an executor",
+    RedisHalfClosed => "Redis clients that closed their half of the connection",
     RedisMessage => "messages that reached a Redis subscriber",
     RedisInvalidation => "invalidations that reached a Redis client",
     RedisProbe => "Redis reads that were compared with the committed log",

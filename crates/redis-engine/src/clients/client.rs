@@ -43,6 +43,8 @@ pub(crate) struct Client {
     pub(crate) outgoing: Outgoing,
     /// Whether the client has closed its half of the connection.
     pub(crate) has_ended: bool,
+    /// Whether it has done so while its requests had to wait. Redis would have ended its wait then, so it gets no job.
+    pub(crate) has_given_up: bool,
     /// Whether the connection is about to be closed. It executes and receives nothing more.
     pub(crate) is_closing: bool,
 
@@ -101,6 +103,7 @@ impl Client {
             incoming: Incoming::default(),
             outgoing: Outgoing::default(),
             has_ended: false,
+            has_given_up: false,
             is_closing: false,
             name: Bytes::new(),
             library_name: Bytes::new(),

@@ -27,8 +27,6 @@ pub(crate) struct Clients {
     by_number: BTreeMap<u64, ClientId>,
     /// Those whose profile may have changed in this round.
     pub(crate) unprofiled: BTreeSet<ClientId>,
-    /// The last that has written in this round. It saves a search for each command of a pipeline.
-    last_writer: Option<ClientId>,
     /// Those that the driver has not taken.
     pub(crate) closures: BTreeMap<Reason, Closures>,
     /// The parcels of this round, and the memory of their replies.
@@ -92,12 +90,11 @@ impl Clients {
     }
 
     /// Notes that a request has changed data.
-    pub(crate) fn note_write(&mut self, id: ClientId) {
-        if self.last_writer.replace(id) != Some(id) {
-            let parcel = self.parcel(id);
-            parcel.has_written = true;
-            parcel.dependency = Dependency::Everything;
-        }
+    pub(crate) fn note_write(&mut self, id: ClientId, changed_bytes: usize) {
+        let parcel = self.parcel(id);
+        parcel.has_written = true;
+        parcel.changed_bytes += changed_bytes;
+        parcel.dependency = Dependency::Everything;
     }
 
     /// Makes sure that this round has a step for the client's session.
@@ -108,6 +105,7 @@ impl Clients {
     /// Sends replies that an earlier executor has encoded.
     pub(crate) fn replay(&mut self, id: ClientId, replies: &[u8]) {
         self.write(id, Dependency::Everything, |output, _| output.push_encoded(replies));
+        self.parcel(id).changed_bytes += replies.len();
     }
 
     /// Sends the reply to a request, unless the client has turned replies off. Returns whether it did.
@@ -184,7 +182,6 @@ impl Clients {
     /// Takes the parcels of the round, each with the mark that it must wait for.
     pub(crate) fn seal(&mut self, horizon: Horizon) -> impl Iterator<Item = (Watermark, ClientId, Parcel)> {
         self.open_bytes = 0;
-        self.last_writer = None;
 
         std::mem::take(&mut self.open).into_iter().map(move |(id, mut parcel)| {
             let client = self.all.get_mut(&id);

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use crate::dependency::Dependency;
 use crate::environment::ClientId;
 use crate::response::Output;
-use crate::sessions::{MAX_RECORDED_BYTES, Notice, Record, Step};
+use crate::sessions::{FREE_RECORDED_BYTES, MAX_RECORDED_BYTES, Notice, Record, Step};
 
 /// Bytes for a connection.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -61,6 +61,8 @@ pub(crate) struct Parcel {
     pub(super) close: Option<Close>,
     /// Whether its requests have changed data, so that they must not run again.
     pub(crate) has_written: bool,
+    /// How much they have stored, deleted or taken as a job.
+    pub(super) changed_bytes: usize,
     /// Present from the end of the round, if the client has a session.
     pub(crate) step: Option<Step>,
 }
@@ -75,7 +77,8 @@ impl Parcel {
         let step = self.step.as_mut()?;
         step.is_recorded = true;
 
-        let replies = self.output.as_slice().filter(|replies| replies.len() <= MAX_RECORDED_BYTES);
+        let max_bytes = MAX_RECORDED_BYTES.min(FREE_RECORDED_BYTES + self.changed_bytes);
+        let replies = self.output.as_slice().filter(|replies| replies.len() <= max_bytes);
         let record = Record {
             connection: step.session.connection,
             follows: step.follows,

@@ -98,6 +98,7 @@ pub(crate) struct Collection {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Mark {
     draft: redis_state::Mark,
+    size_bytes: u64,
     effects: usize,
     effect_bytes: usize,
     database: u8,
@@ -181,6 +182,7 @@ impl Db {
     pub(crate) const fn mark(&self) -> Mark {
         Mark {
             draft: self.draft.mark(),
+            size_bytes: self.draft.tree().size_bytes(),
             effects: self.effects.len(),
             effect_bytes: self.effect_bytes,
             database: self.database,
@@ -189,6 +191,12 @@ impl Db {
 
     pub(crate) const fn has_changed_since(&self, mark: Mark) -> bool {
         self.draft.bytes_since(mark.draft) > 0
+    }
+
+    /// What was written since `mark`, and by how much the data has shrunk.
+    pub(crate) const fn changed_bytes_since(&self, mark: Mark) -> usize {
+        let deleted_bytes = mark.size_bytes.saturating_sub(self.draft.tree().size_bytes());
+        self.draft.bytes_since(mark.draft) + deleted_bytes as usize
     }
 
     /// Whether a database was flushed or swapped since `mark`, or many keys or elements were deleted.

@@ -22,9 +22,8 @@ const MAX_SETTLING: Duration = Duration::from_secs(1);
 const SETTLING_ROUND_TRIPS: u32 = 4;
 
 impl Executor {
-    /// Prepares for a planned end of the epoch. See [`Self::is_ready_to_hand_over`].
-    #[doc(hidden)]
-    pub fn prepare_handover(&mut self) {
+    pub(super) fn prepare_handover(&mut self, leaving_gateway: Option<u64>) {
+        self.resuming.leaving_gateway = leaving_gateway;
         if matches!(self.server.stage, Stage::Serving | Stage::Gathering { .. }) {
             let limit = MAX_SETTLING + self.round_trip() * SETTLING_ROUND_TRIPS;
             self.server.stage = Stage::Settling { until: self.server.clock.monotonic() + limit };
@@ -38,17 +37,14 @@ impl Executor {
         self.server.stage == Stage::Paused && self.is_committed()
     }
 
-    /// Serves as before, because the leadership stays after all.
-    #[doc(hidden)]
-    pub const fn cancel_handover(&mut self) {
+    pub(super) const fn cancel_handover(&mut self) {
+        self.resuming.leaving_gateway = None;
         if matches!(self.server.stage, Stage::Settling { .. } | Stage::Paused) {
             self.server.stage = Stage::Serving;
         }
     }
 
-    /// Handles a client whose node is about to stop. It gets no more jobs, and is closed when no such client has a receipt.
-    #[doc(hidden)]
-    pub fn handle_leaving(&mut self, id: ClientId) {
+    pub(super) fn handle_leaving(&mut self, id: ClientId) {
         if self.server.clients.all.contains_key(&id) {
             self.server.leaving.insert(id);
         }
@@ -90,10 +86,7 @@ impl Executor {
         self.batches.is_empty() && self.held.is_empty() && self.server.db.draft.open_bytes() == 0
     }
 
-    /// Gives up what is not committed, and closes or dismisses each connection once it has got what is. The executor takes no more answers,
-    /// and has finished when it has no clients.
-    #[doc(hidden)]
-    pub fn end(&mut self, reason: Reason) {
+    pub(super) fn end(&mut self, reason: Reason) {
         self.release();
         let ids = self.server.clients.all.keys().copied();
         let (moving, closing): (Vec<_>, Vec<_>) = ids.partition(|id| self.outlives_epoch(*id));

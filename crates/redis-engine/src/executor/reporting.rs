@@ -5,20 +5,12 @@ use std::time::Duration;
 use super::Executor;
 use crate::clients::Subscription;
 use crate::environment::{ClientId, Host, reported_name};
-use crate::reports::{Report, Reporting, Usage};
+use crate::reports::{Report, Usage};
 
 impl Executor {
-    /// Sets what `INFO` and `CONFIG GET` ask about the server.
-    #[doc(hidden)]
-    pub fn set_host(&mut self, host: Box<dyn Host>) {
+    pub(super) fn set_host(&mut self, host: Box<dyn Host>) {
         self.server.counters.refused_before = host.refused_connections();
         self.server.host = Some(host);
-    }
-
-    /// Sets what is reported. From then on, the driver must call [`Self::take_report`] after each flush, and after the end.
-    #[doc(hidden)]
-    pub fn set_reporting(&mut self, reporting: Reporting) {
-        self.server.activity.set_reporting(reporting);
     }
 
     /// Takes the requests that have ended since the last call, if there are any.

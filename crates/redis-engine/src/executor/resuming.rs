@@ -23,7 +23,7 @@ pub(super) struct Resuming {
     is_allowed: bool,
     patience: Duration,
     /// The gateway whose sessions end with this epoch.
-    stopping_gateway: Option<u64>,
+    pub(super) leaving_gateway: Option<u64>,
     histories: BTreeMap<u64, History>,
     /// For connections that have no client here.
     pub(super) farewells: Vec<Dispatch>,
@@ -41,11 +41,7 @@ struct Replay {
 }
 
 impl Executor {
-    /// Makes it an executor for sessions, before its first client.
-    ///
-    /// It keeps the jobs of a lost session for `patience`, and awaits the subscribers of a planned change for half of that.
-    #[doc(hidden)]
-    pub fn enable_sessions(&mut self, patience: Duration) {
+    pub(super) fn enable_sessions(&mut self, patience: Duration) {
         self.resuming.patience = patience;
         self.resuming.is_enabled = true;
         self.note_settled();
@@ -85,9 +81,7 @@ impl Executor {
 
     // --- coming --------------------------------------------------------------------------------------------------
 
-    /// Handles a connection that has a session, new or not.
-    #[doc(hidden)]
-    pub fn handle_attached(&mut self, id: ClientId, peer: Peer, ticket: &Ticket) {
+    pub(super) fn handle_attached(&mut self, id: ClientId, peer: Peer, ticket: &Ticket) {
         if self.server.stage.has_ended() || !self.admit_generation(ticket) {
             return self.send_farewell(id, true);
         }
@@ -189,9 +183,7 @@ impl Executor {
 
     // --- going ---------------------------------------------------------------------------------------------------
 
-    /// Handles the end of the link that relays a connection. Its session may come back on another.
-    #[doc(hidden)]
-    pub fn handle_lost(&mut self, id: ClientId) {
+    pub(super) fn handle_lost(&mut self, id: ClientId) {
         if let Some(session) = self.session_of(id).filter(|_| !self.server.stage.has_ended()) {
             // Its last step needs its client, and must say that nobody watches its keys any more.
             self.server.watches.abandon(id);
@@ -200,17 +192,11 @@ impl Executor {
                 self.server.receipts.orphan(id, session, self.server.clock.monotonic());
             }
         }
-        self.handle_disconnected(id);
-    }
-
-    /// Notes that the sessions of this gateway end with the epoch, because its node stops.
-    #[doc(hidden)]
-    pub const fn set_stopping_gateway(&mut self, gateway: u64) {
-        self.resuming.stopping_gateway = Some(gateway);
+        self.remove_client(id);
     }
 
     pub(super) fn outlives_epoch(&self, id: ClientId) -> bool {
-        let stays = |session: SessionId| Some(session.gateway) != self.resuming.stopping_gateway;
+        let stays = |session: SessionId| Some(session.gateway) != self.resuming.leaving_gateway;
         self.resuming.is_allowed && self.session_of(id).is_some_and(stays) && !self.server.leaving.contains(&id)
     }
 

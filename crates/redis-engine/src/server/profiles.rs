@@ -86,7 +86,7 @@ impl Server {
         for id in self.watches.take_newly_outdated() {
             if self.clients.all.get(&id).is_some_and(|client| client.trail.is_some()) {
                 self.db.draft.promise_note();
-                self.clients.note_write(id);
+                self.clients.note_write(id, 0);
                 self.clients.unprofiled.insert(id);
             }
         }

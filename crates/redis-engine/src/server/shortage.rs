@@ -58,7 +58,9 @@ impl Server {
         let obstacle = obstacle.filter(|_| self.can_repeat(command));
         if obstacle.is_none() && !self.may_repeat_message(mark) {
             if self.db.has_changed_since(mark) {
-                self.clients.note_write(self.sender);
+                // A job of a stream changes little, but its worker should not lose its connection for that.
+                let job_bytes = if command.is(BLOCKING) { response.held_bytes() } else { 0 };
+                self.clients.note_write(self.sender, self.db.changed_bytes_since(mark) + job_bytes);
             }
             self.activity.keep_trail();
             self.sign_large_deletion(command, mark);

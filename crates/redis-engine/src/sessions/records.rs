@@ -12,6 +12,8 @@ use crate::closures::Reason;
 
 /// Longer replies would burden the log of every write, for the sake of a rare failure.
 pub(crate) const MAX_RECORDED_BYTES: usize = 16 << 10;
+/// The replies of a step may exceed its changes by so much. So the log grows with what is written, and not with what is read.
+pub(crate) const FREE_RECORDED_BYTES: usize = 256;
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Record<'a> {

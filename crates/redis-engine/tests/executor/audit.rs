@@ -1,13 +1,13 @@
 //! The audit records: every key that may have been written, once, with a true result and without values.
 
-use redis_engine::{AuditRecord, Auditing, Bench, Executor, Reason, Reporting, Standing};
+use redis_engine::{AuditRecord, Auditing, Bench, Event, Executor, Reason, Reporting, Standing};
 
 use crate::commits::Node;
 use crate::support::{MIB, Talk, bench_with};
 use crate::users::user;
 
 fn set_auditing(executor: &mut Executor, auditing: Auditing) {
-    executor.set_reporting(Reporting { auditing, ..Reporting::default() });
+    executor.step(Event::Reporting(Reporting { auditing, ..Reporting::default() }));
 }
 
 /// A bench whose audit log begins after these requests.
@@ -84,10 +84,10 @@ fn a_blocking_pop_is_recorded_once_when_it_is_served_even_if_it_was_postponed() 
     assert_eq!(records(&mut bench.executor), "0 blpop jobs Ok");
 
     bench.run("BLPOP jobs 0");
-    bench.executor.prepare_handover();
+    bench.executor.step(Event::HandoverPlanned { leaving_gateway: None });
     bench.run("RPUSH jobs b");
     assert_eq!(records(&mut bench.executor), "0 rpush jobs Ok");
-    bench.executor.cancel_handover();
+    bench.executor.step(Event::HandoverCancelled);
     bench.run("BRPOP jobs 0");
     bench.run("RPUSH jobs c");
     assert_eq!(records(&mut bench.executor), "0 blpop jobs Ok; 0 rpush jobs Ok; 0 brpop jobs Ok");
@@ -104,7 +104,7 @@ fn a_write_is_ok_once_it_is_committed_and_unknown_if_the_epoch_ends_first() {
     node.succeed(0);
     assert_eq!(records(&mut node.executor), "0 set a Ok");
     node.send(0, "SET open 1");
-    node.executor.end(Reason::STOPPING);
+    node.executor.step(Event::Ended(Reason::STOPPING));
     let expected = "0 set b Unknown; 0 set c Unknown; 0 lpop c Rejected(WRONGTYPE); 0 set open Unknown";
     assert_eq!(records(&mut node.executor), expected);
 }

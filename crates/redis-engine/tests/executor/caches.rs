@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use rand_core::{Rng, SeedableRng};
 use rand_pcg::Pcg64Mcg;
-use redis_engine::{Bench, ClientId, Standing};
+use redis_engine::{Bench, ClientId, Event, Standing};
 use redis_resp::Reply;
 
 use crate::support::{MIB, Talk, bench_with, closures, fill, lines, strings};
@@ -70,7 +70,7 @@ fn a_cache_that_follows_its_invalidations_is_never_wrong() {
         for _ in 0..150 {
             let form = if below(3) > 0 { READS[below(READS.len())] } else { WRITES[below(WRITES.len())] };
             caches[below(3)].send(&mut bench, &form.replace('@', &keys[below(5)]).replace('%', &keys[below(5)]));
-            bench.executor.set_disk_full(below(4) == 0);
+            bench.executor.step(Event::DiskFull(below(4) == 0));
             bench.advance(Duration::from_millis(60));
             for cache in &mut caches {
                 cache.send(&mut bench, "PING");

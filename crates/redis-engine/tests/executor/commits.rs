@@ -8,7 +8,10 @@ use std::time::Duration;
 
 use rand_core::{Rng, SeedableRng};
 use rand_pcg::Pcg64Mcg;
-use redis_engine::{Anybody, ClientId, Clock, Executor, InputBudget, Peer, Request, Session, SessionId, Settings};
+use redis_engine::{
+    Anybody, ClientEvent, ClientId, Clock, Event, Executor, InputBudget, Peer, Request, Session, SessionId, Settings,
+    Setup,
+};
 use redis_state::{Entry, FIELD_EXPIRY_LEVEL, State};
 
 use crate::support::{lines, text};
@@ -52,12 +55,12 @@ impl Node {
         let epoch = state.apply(&Entry::Begin.encode()).epoch;
         let budget = InputBudget::within(settings.buffer_bytes);
 
-        let mut executor = Executor::new(state.draft(epoch).unwrap(), settings, Box::new(clock.clone()), 1);
-        executor.enable_sessions(Duration::ZERO);
+        let setup = Setup { patience: Some(Duration::ZERO), ..Setup::default() };
+        let mut executor = Executor::start(state.draft(epoch).unwrap(), settings, Box::new(clock.clone()), 1, setup);
         for id in 0..2 {
             let peer = Peer { address: SocketAddr::from(([127, 0, 0, 1], 1)), user: Arc::new(Anybody) };
             let (ticket, _) = Session::new(SessionId { gateway: 1, connection: id }, Rc::clone(&budget)).attach(1);
-            executor.handle_attached(ClientId(id), peer, &ticket);
+            executor.step(Event::Client(ClientId(id), ClientEvent::opened(peer, Some(ticket))));
         }
         Self { executor, state, clock, requests: Vec::new(), received: Default::default(), credit_bytes: [0; 2] }
     }
@@ -301,9 +304,10 @@ fn an_executor_without_an_epoch_reads_only_until_anybody_writes() {
     let Some(Request::Propose { entry: late, .. }) = node.requests.pop() else { panic!("a write is proposed") };
 
     let clock = Box::new(node.clock.clone());
-    node.executor = Executor::read_only(node.state.read_only_draft(), Settings::default(), clock, 1);
+    let setup = Setup { is_read_only: true, ..Setup::default() };
+    node.executor = Executor::start(node.state.read_only_draft(), Settings::default(), clock, 1, setup);
     node.executor.handle_connected(ClientId(1), Peer { address: ([127, 0, 0, 1], 1).into(), user: Arc::new(Anybody) });
-    node.executor.set_disk_full(false);
+    node.executor.step(Event::DiskFull(false));
     node.send(1, "LLEN jobs; LPOP jobs");
     assert_eq!(node.asked(), [0]);
     node.settle();

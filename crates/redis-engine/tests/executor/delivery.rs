@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use redis_engine::{Bench, ClientId, Reason};
+use redis_engine::{Bench, ClientId, Event, Reason};
 use redis_resp::Reply;
 
 use crate::support::{MIB, Talk, bench_with, client_bytes, closures, fill, stored_data, strings};
@@ -131,7 +131,7 @@ fn a_committed_reply_outlasts_its_epoch_and_nothing_else_does() {
     bench.send_unread(id, "LPOP k 9999; PING");
     bench.executor.handle_input(idle, b"INCR n\r\n"[..].into());
     assert_eq!(bench.executor.flush().requests.len(), 1);
-    bench.executor.end(Reason::STOPPING);
+    bench.executor.step(Event::Ended(Reason::STOPPING));
     let late = bench.connect_without_session();
     assert_eq!([bench.ask(idle, ""), bench.ask(late, "GET n")], ["", ""]);
     assert_eq!(bench.closed, [idle, late].into());

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use redis_engine::{ClientEvent, Event};
+
 use crate::commits::Node;
 use crate::support::{MIB, Talk, bench_with};
 
@@ -15,7 +17,7 @@ fn round_trip(node: &mut Node, time: Duration) {
 
 fn distant_node(time: Duration) -> Node {
     let mut node = Node::new();
-    node.executor.set_election_timeout(ELECTION_TIMEOUT);
+    node.executor.step(Event::ElectionTimeout(ELECTION_TIMEOUT));
     node.send(0, "SET a 1");
     round_trip(&mut node, time);
     assert_eq!(node.take(0), "+OK");
@@ -77,7 +79,7 @@ fn a_reply_fills_the_window_of_its_link_within_a_share_of_the_buffers() {
         let mut bench = bench_with(|settings| settings.buffer_bytes = buffer_mib * MIB);
         bench.run("SETRANGE a 12000000 x");
         let id = bench.connect();
-        bench.executor.set_reply_window(id, window_mib * MIB);
+        bench.executor.step(Event::Client(id, ClientEvent::ReplyWindow(window_mib * MIB)));
         bench.send_unread(id, "GET a");
         assert_eq!(bench.read_once(id).len(), expected_mib * MIB);
     }

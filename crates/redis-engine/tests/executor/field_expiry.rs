@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use redis_engine::{Bench, Standing};
+use redis_engine::{Bench, Event, Standing};
 use redis_state::usage::Cursor;
 use redis_state::{FIELD_EXPIRY_LEVEL, Snapshot};
 
@@ -114,13 +114,13 @@ fn a_full_disk_hides_expired_fields_and_empties_caches() {
     bench.ask(cache, "RPUSH names shared; HELLO 3; CLIENT TRACKING ON; HGET shared a");
     let before = stored(&bench);
 
-    bench.executor.set_disk_full(true);
+    bench.executor.step(Event::DiskFull(true));
     bench.advance(SECOND);
     assert!(bench.ask(cache, "PING").contains("invalidate"));
     check_that_only_b_is_left(&mut bench);
     assert_eq!(stored(&bench), before);
 
-    bench.executor.set_disk_full(false);
+    bench.executor.step(Event::DiskFull(false));
     bench.advance(SECOND);
     assert_eq!(stored(&bench).len(), before.len() - 4);
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use redis_engine::{Bench, Cluster};
+use redis_engine::{Bench, Cluster, Event};
 
 use crate::support::{Talk, bench_with, stored};
 
@@ -84,7 +84,7 @@ fn on_a_full_disk_reads_go_on_and_nothing_is_written() {
     let mut bench = Bench::default();
     bench.run("SET color green; SET session 1 EX 1; RPUSH jobs a");
     let before = bench.state().progress();
-    bench.executor.set_disk_full(true);
+    bench.executor.step(Event::DiskFull(true));
     bench.advance(Duration::from_secs(2));
     assert_eq!(bench.run("PING; GET color; GET session; KEYS *"), "+PONG green $-1 *2 color jobs");
     assert_eq!(bench.run("EVAL \"return redis.call('ttl', 'session')\" 0"), ":-2");
@@ -102,7 +102,7 @@ fn on_a_full_disk_reads_go_on_and_nothing_is_written() {
     }
     assert_eq!((bench.state().progress(), bench.executor.next_wakeup()), (before, None));
 
-    bench.executor.set_disk_full(false);
+    bench.executor.step(Event::DiskFull(false));
     bench.advance(Duration::from_secs(1));
     assert_eq!(bench.run("DBSIZE; SET a 1"), ":2 +OK");
 }

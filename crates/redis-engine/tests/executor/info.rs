@@ -4,7 +4,7 @@ use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
-use redis_engine::{Bench, Host, Process};
+use redis_engine::{Bench, Event, Host, Process};
 
 use crate::support::Talk;
 
@@ -47,7 +47,7 @@ fn the_figures_of_the_process_come_from_the_host() {
     let bench = &mut Bench::default();
     assert!(!bench.run("INFO").contains("used_memory_rss"));
     let refused = Rc::new(Cell::new(5));
-    bench.executor.set_host(Box::new(TestHost { refused: Rc::clone(&refused) }));
+    bench.executor.step(Event::Host(Box::new(TestHost { refused: Rc::clone(&refused) })));
     refused.set(8);
     check_info(bench, "process_id:7 used_memory_rss:2048 total_system_memory:4096 maxclients:75");
     check_info(bench, "used_cpu_user:1.500000 used_cpu_sys:0.500000 rejected_connections:3");
@@ -72,7 +72,7 @@ fn traffic_is_counted_and_its_rate_falls_when_it_ends() {
 fn a_full_disk_shows_as_a_failed_write() {
     let bench = &mut Bench::default();
     check_info(bench, "aof_last_write_status:ok");
-    bench.executor.set_disk_full(true);
+    bench.executor.step(Event::DiskFull(true));
     check_info(bench, "aof_last_write_status:err");
 }
 

@@ -19,6 +19,7 @@ mod handover;
 mod hyperloglog;
 mod info;
 mod inspector;
+mod leaving;
 mod limits;
 mod memory;
 mod monitor;

@@ -1,6 +1,6 @@
 //! `MONITOR` with users, commits and limits. Its format is compared with that of Redis in `tests/redis`.
 
-use redis_engine::{Bench, ClientId, Standing};
+use redis_engine::{Bench, ClientId, Event, Standing};
 
 use crate::commits::Node;
 use crate::support::{MIB, Talk, bench_with, closures, ending_in};
@@ -35,9 +35,9 @@ fn a_request_that_runs_again_is_shown_once() {
     bench.run("RPUSH jobs a; BLPOP jobs 0");
     let monitor = monitor_of(bench);
     bench.run("BLPOP jobs 0; PING");
-    bench.executor.prepare_handover();
+    bench.executor.step(Event::HandoverPlanned { leaving_gateway: None });
     bench.run("RPUSH jobs b c; BRPOP jobs 0");
-    bench.executor.cancel_handover();
+    bench.executor.step(Event::HandoverCancelled);
     assert_eq!(shown(bench, monitor), ["BLPOP jobs 0", "RPUSH jobs b c", "BRPOP jobs 0", "PING"]);
 }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use redis_engine::{Auditing, Bench, Executor, Finished, Reason, Reporting, SlowRequest, Standing, Usage};
+use redis_engine::{Auditing, Bench, Event, Executor, Finished, Reason, Reporting, SlowRequest, Standing, Usage};
 
 use crate::commits::Node;
 use crate::support::Talk;
@@ -13,7 +13,7 @@ const REPORTING: Reporting = Reporting { slow_threshold: Some(THRESHOLD), auditi
 
 fn reporting_node() -> Node {
     let mut node = Node::new();
-    node.executor.set_reporting(REPORTING);
+    node.executor.step(Event::Reporting(REPORTING));
     node
 }
 
@@ -42,7 +42,7 @@ fn unknown_commands_are_reported_by_name_at_a_bounded_rate() {
         Vec::from_iter(unknown.into_iter().map(|command| String::from_utf8(command.name).unwrap()))
     };
     let mut bench = Bench::default();
-    bench.executor.set_reporting(REPORTING);
+    bench.executor.step(Event::Reporting(REPORTING));
 
     let requests = r#"GEOADD secret; geoadd; CLIENT; CLIENT PAUSE 1; EVAL "redis.pcall('hgetex')" 0"#;
     assert_eq!(reported(&mut bench, requests), ["geoadd", "client|pause", "hgetex"]);
@@ -56,7 +56,7 @@ fn unknown_commands_are_reported_by_name_at_a_bounded_rate() {
 #[test]
 fn each_request_counts_once_by_kind_and_outcome() {
     let mut bench = Bench::default();
-    bench.executor.set_reporting(REPORTING);
+    bench.executor.step(Event::Reporting(REPORTING));
     let id = bench.connect_as(user(Standing::Restricted));
     for (requests, expected) in [
         ("SET own 1; GET own; INCR own; PING", "2 Write Ok; 1 Read Ok; 1 Other Ok"),
@@ -67,7 +67,7 @@ fn each_request_counts_once_by_kind_and_outcome() {
         bench.ask(id, requests);
         assert_eq!(finished(&mut bench.executor).replace(" 0ns", ""), expected);
     }
-    bench.executor.set_quota_bytes(0);
+    bench.executor.step(Event::QuotaBytes(0));
     bench.ask(id, "SET own 1");
     assert_eq!(finished(&mut bench.executor), "1 Write NoSpace 0ns");
 }
@@ -81,14 +81,14 @@ fn a_latency_lasts_until_the_commit_or_the_end_of_the_epoch() {
     assert_eq!(node.executor.take_report(), None);
     node.succeed(0);
     node.clock.now.update(|now| now + Duration::from_millis(4));
-    node.executor.end(Reason::STOPPING);
+    node.executor.step(Event::Ended(Reason::STOPPING));
     assert_eq!(finished(&mut node.executor), "1 Write Ok 3ms; 1 Write Unavailable 4ms");
 }
 
 #[test]
 fn the_time_that_a_client_blocks_does_not_count() {
     let mut bench = Bench::default();
-    bench.executor.set_reporting(REPORTING);
+    bench.executor.step(Event::Reporting(REPORTING));
     bench.run("BLPOP jobs 0");
     bench.run("BLPOP jobs 1");
     bench.advance(Duration::from_secs(5));

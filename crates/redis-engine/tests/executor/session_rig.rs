@@ -6,7 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use redis_engine::{
-    Anybody, ClientId, Clock, Dispatch, Executor, InputBudget, Peer, Reason, Request, Session, SessionId, Settings,
+    Anybody, ClientEvent, ClientId, Clock, Dispatch, Event, Executor, InputBudget, Peer, Reason, Request, Session,
+    SessionId, Settings, Setup,
 };
 use redis_state::{Entry, Progress, State};
 
@@ -58,9 +59,8 @@ fn begin(state: &mut State, clock: &Manual) -> Executor {
     state.set_feature_level(7);
     let epoch = state.apply(&Entry::Begin.encode()).epoch;
 
-    let mut executor = Executor::new(state.draft(epoch).unwrap(), Settings::default(), Box::new(clock.clone()), epoch);
-    executor.enable_sessions(PATIENCE);
-    executor
+    let setup = Setup { patience: Some(PATIENCE), ..Setup::default() };
+    Executor::start(state.draft(epoch).unwrap(), Settings::default(), Box::new(clock.clone()), epoch, setup)
 }
 
 impl Rig {
@@ -97,8 +97,8 @@ impl Rig {
         connection.settled = self.executor.settled();
 
         let (ticket, input) = connection.session.attach(self.last_id);
-        self.executor.handle_attached(connection.id, peer(), &ticket);
-        self.executor.handle_input(connection.id, input);
+        self.executor.step(Event::Client(connection.id, ClientEvent::opened(peer(), Some(ticket))));
+        self.executor.step(Event::Client(connection.id, ClientEvent::Input(input)));
     }
 
     /// Moves a connection to the present executor, which has not worked on that when this returns.
@@ -118,7 +118,7 @@ impl Rig {
     pub(crate) fn send(&mut self, index: usize, bytes: &[u8]) {
         let connection = &mut self.connections[index];
         connection.session.note_input(bytes);
-        self.executor.handle_input(connection.id, bytes.into());
+        self.executor.step(Event::Client(connection.id, ClientEvent::Input(bytes.into())));
     }
 
     pub(crate) fn ask(&mut self, index: usize, requests: &str) -> String {
@@ -149,11 +149,11 @@ impl Rig {
     }
 
     pub(crate) fn hand_over(&mut self) {
-        self.executor.prepare_handover();
+        self.executor.step(Event::HandoverPlanned { leaving_gateway: None });
         self.settle();
         assert!(self.executor.is_ready_to_hand_over());
 
-        self.executor.end(Reason::STOPPING);
+        self.executor.step(Event::Ended(Reason::STOPPING));
         self.settle();
         self.crash();
     }
@@ -166,7 +166,7 @@ impl Rig {
     fn work(&mut self) -> bool {
         let work = self.executor.work();
         let has_work = !work.requests.is_empty() || !work.dispatches.is_empty();
-        self.closed.extend(self.executor.take_closures().keys().map(|reason| reason.cause.label()));
+        self.closed.extend(work.closures.keys().map(|reason| reason.cause.label()));
 
         for Dispatch { delivery, notice } in work.dispatches {
             if let Some(to) = self.connections.iter_mut().find(|to| to.id == delivery.client && !to.is_deaf) {
@@ -185,7 +185,7 @@ impl Rig {
                 self.state.apply(entry);
                 self.entries.push(entry.to_vec());
             }
-            self.executor.handle_answer(&request, Some(self.state.progress()));
+            self.executor.step(Event::Answer(request, Some(self.state.progress())));
         }
         has_work
     }

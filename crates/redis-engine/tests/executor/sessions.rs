@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use redis_engine::{ClientId, Reason};
+use redis_engine::{ClientEvent, ClientId, Event, Reason};
 
 use crate::session_rig::{PATIENCE, Rig, peer};
 use crate::support::{MIB, ending_in, lines};
@@ -71,7 +71,7 @@ fn a_link_that_was_given_up_brings_no_input() {
     rig.connections[0].session.note_input(&lines("INCR n"));
     assert_eq!(rig.resume(0), ":1 :2");
 
-    rig.executor.handle_attached(ClientId(99), peer(), &late_ticket);
+    rig.executor.step(Event::Client(ClientId(99), ClientEvent::opened(peer(), Some(late_ticket))));
     for id in [former, ClientId(99)] {
         rig.executor.handle_input(id, lines("INCR n").as_slice().into());
     }
@@ -106,6 +106,32 @@ fn what_is_too_long_to_keep_closes_only_its_own_connection() {
 
     assert_eq!(rig.closed, ["lost_reply", "lost_reply", "request_memory"]);
     assert_eq!(rig.ask(0, "EXISTS long"), ":0");
+}
+
+#[test]
+fn the_log_holds_the_replies_of_writes_and_no_long_reads() {
+    let value = "v".repeat(15_000);
+    for (requests, is_recorded) in [
+        ("GET page; INCR n", false),
+        ("INCR n; GET page", false),
+        ("MULTI; GET page; INCR n; EXEC", false),
+        ("GETEX page EX 100", false),
+        ("EVAL \"redis.call('INCR','n') return redis.call('GET','page')\" 0", false),
+        ("GETDEL page", true),
+        ("LPOP jobs", true),
+        ("BLPOP jobs 0", true),
+        ("XREADGROUP GROUP g me STREAMS s >", true),
+    ] {
+        let mut rig = Rig::with_connections(1);
+        rig.ask(0, &format!("SET page {value}; RPUSH jobs {value}; XADD s 1 f {value}; XGROUP CREATE s g 0"));
+        rig.entries.clear();
+
+        rig.ask_in_vain(0, requests);
+        assert_eq!(rig.entries.concat().len() > 1_000, is_recorded, "{requests}");
+
+        rig.crash();
+        assert!(rig.resume(0).ends_with(if is_recorded { &value } else { "closed" }), "{requests}");
+    }
 }
 
 #[test]
@@ -175,7 +201,7 @@ fn a_watch_fails_only_if_its_key_has_changed_before_or_after_the_failure() {
 
 #[test]
 fn a_watch_that_no_executor_has_kept_for_a_while_fails() {
-    let lose_link = |rig: &mut Rig| rig.executor.handle_lost(rig.connections[0].id);
+    let lose_link = |rig: &mut Rig| rig.executor.step(Event::Client(rig.connections[0].id, ClientEvent::Lost));
     for interrupt in [Rig::crash, lose_link] {
         let mut rig = Rig::with_connections(1);
         rig.ask(0, "WATCH k");
@@ -337,7 +363,7 @@ fn below_the_feature_level_connections_end_with_their_epoch() {
     rig.state.set_feature_level(6);
     rig.ask(0, "PING");
     rig.resume(1);
-    rig.executor.end(Reason::STOPPING);
+    rig.executor.step(Event::Ended(Reason::STOPPING));
 
     assert_eq!(rig.read(0), "closed");
     assert_eq!(rig.closed, ["relay_lost", "stopping"]);

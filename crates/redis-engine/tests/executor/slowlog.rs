@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use redis_engine::{Bench, Reporting, Standing};
+use redis_engine::{Bench, Event, Reporting, Standing};
 
 use crate::commits::Node;
 use crate::support::Talk;
@@ -11,7 +11,8 @@ use crate::users::user;
 #[test]
 fn it_has_the_threshold_of_the_server_and_the_requests_that_are_reported() {
     let mut node = Node::new();
-    node.executor.set_reporting(Reporting { slow_threshold: Some(Duration::from_millis(5)), ..Reporting::default() });
+    node.executor
+        .step(Event::Reporting(Reporting { slow_threshold: Some(Duration::from_millis(5)), ..Reporting::default() }));
     node.send(0, "SET a 1; CLIENT SETNAME later");
     node.clock.now.update(|now| now + Duration::from_millis(7));
     node.settle();
@@ -45,7 +46,7 @@ fn it_needs_root_and_has_no_password() {
 #[test]
 fn turning_it_off_does_not_silence_the_log_of_the_server() {
     let mut bench = Bench::default();
-    bench.executor.set_reporting(Reporting { slow_threshold: Some(Duration::ZERO), ..Reporting::default() });
+    bench.executor.step(Event::Reporting(Reporting { slow_threshold: Some(Duration::ZERO), ..Reporting::default() }));
     bench.run("CONFIG SET slowlog-log-slower-than -1; PING");
     assert_eq!(bench.executor.take_report().unwrap().slow.len(), 2);
     assert_eq!(bench.run("SLOWLOG LEN"), ":0");

@@ -102,10 +102,5 @@ pub(crate) fn client_bytes(bench: &mut Bench) -> usize {
 
 /// How many connections the server has ended since the last call, by reason.
 pub(crate) fn closures(bench: &mut Bench) -> Vec<(&'static str, u64)> {
-    bench
-        .executor
-        .take_closures()
-        .into_iter()
-        .map(|(reason, closures)| (reason.cause.label(), closures.count))
-        .collect()
+    std::mem::take(&mut bench.closures).into_iter().map(|(reason, count)| (reason.cause.label(), count)).collect()
 }

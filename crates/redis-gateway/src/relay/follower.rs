@@ -42,6 +42,17 @@ pub(crate) struct Link {
     pub(crate) gauge: Rc<Gauge>,
     /// `None` if the leader's release knows no sessions.
     pub(crate) settled: Option<Settled>,
+    /// For how long the leader's executor had served when it greeted this link; zero if its release does not say.
+    pub(crate) executor_age: Duration,
+}
+
+/// TCP goes on sending for a socket that is only closed. The commands on a link that was given up would then run when the network heals.
+struct DiscardsUnsent<'a>(Option<&'a Socket>);
+
+impl Drop for DiscardsUnsent<'_> {
+    fn drop(&mut self) {
+        self.0.inspect(|socket| socket.abort());
+    }
 }
 
 /// What the two directions of a link share.
@@ -61,15 +72,21 @@ impl Link {
         // The leader reads nothing while a script runs or its log is congested.
         socket.allow_slow_reader()?;
         let ((reader, mut writer), mut out) = (tokio::io::split(stream), RELAY_MAGIC.to_vec());
-        frames::put(&Up::Hello { cluster_id, unix_ms: since_1970().as_millis() as u64 }, &[], &mut out);
+        frames::put(&Up::Hello { cluster_id, unix_ms: since_1970().as_millis() as u64 }, frames::AGE, &mut out);
         let greeted_at = Instant::now();
         frames::send(&mut writer, &mut out).await?;
         let mut reader = Reader::new(reader);
-        match reader.next().await? {
+        let mut frame = reader.next().await?;
+        let executor_age = frames::age_in(&frame.1);
+        if executor_age.is_some() {
+            frame = reader.next().await?;
+        }
+
+        match frame {
             (Down::Ready, payload) => {
                 let settled = frames::settled_in(&payload).map(|settled| Settled::new(settled.into()));
                 let gauge = Rc::new(Gauge::new(&socket, Some(greeted_at.elapsed())));
-                Ok(Self { reader, writer, socket, gauge, settled })
+                Ok(Self { reader, writer, socket, gauge, settled, executor_age: executor_age.unwrap_or_default() })
             }
             (Down::Delivery { .. } | Down::Notice, _) => Err(invalid("the leader's first frame is a delivery")),
         }
@@ -85,16 +102,20 @@ impl Link {
         stopping: CancellationToken,
         ending: CancellationToken,
     ) -> io::Result<()> {
-        let Self { mut reader, mut writer, socket, gauge, settled } = self;
+        let Self { mut reader, mut writer, socket, gauge, settled, .. } = self;
+        let mut unsent = DiscardsUnsent(Some(&socket));
         let max_advance_bytes = buffer_bytes / ADVANCE_SHARES;
         let shared = Shared { mailboxes: RefCell::default(), gauge, advance: Rc::default(), max_advance_bytes };
         let settled = settled.unwrap_or_default();
         let silence = || wait_for_loss(&leader, &socket, &shared.gauge, &ending);
         tokio::select! {
             biased;
-            failed = receive(&mut reader, silence, &shared, &settled, &ending) => failed,
-            ended = send(&mut writer, &mut events, &shared, &stopping) => ended,
+            failed = receive(&mut reader, silence, &shared, &settled, &ending) => failed?,
+            ended = send(&mut writer, &mut events, &shared, &stopping) => ended?,
         }
+
+        unsent.0.take();
+        Ok(())
     }
 }
 

@@ -33,6 +33,9 @@ const ECHO: &[u8] = b"echo";
 
 /// Begins the payload of a [`Down::Ready`] from a leader that knows sessions. Releases up to 0.1.4 ignore it.
 const SETTLED: &[u8] = b"settled";
+/// As the payload of [`Up::Hello`], it asks for how long the executor has served. It also begins the payload of the answer, which
+/// is the leader's first frame then. Releases up to 0.1.5 ignore the question.
+pub(super) const AGE: &[u8] = b"age";
 /// A ticket has all subscriptions of its connection, so it may be as large as the executor's buffers.
 const MAX_PREFACE_BYTES: usize = 1 << 30;
 
@@ -154,6 +157,17 @@ pub(super) fn put_settled(settled: Option<Progress>, out: &mut Vec<u8>) {
 /// Reads the payload of such a frame; `None` for any other.
 pub(super) fn settled_in(payload: &[u8]) -> Option<Option<Progress>> {
     payload.strip_prefix(SETTLED).map(Progress::decode)
+}
+
+/// Appends the frame that says for how long the executor has served.
+pub(super) fn put_age(age: Duration, out: &mut Vec<u8>) {
+    put(&Down::Ready, &[AGE, &(age.as_millis() as u64).to_le_bytes()].concat(), out);
+}
+
+/// Reads the payload of such a frame; `None` for any other.
+pub(super) fn age_in(payload: &[u8]) -> Option<Duration> {
+    let age_ms = u64::from_le_bytes(payload.strip_prefix(AGE)?.try_into().ok()?);
+    Some(Duration::from_millis(age_ms))
 }
 
 /// Appends the frame for a signal.
@@ -309,6 +323,11 @@ mod tests {
 
         assert_eq!(bytes, b"\x0b\0\0\0\0settled\x40\x01\x02\x02\0\0\0\x07\x09\x02\0\0\0\x02\x09");
         assert_eq!([&b"settled"[..], b""].map(settled_in), [Some(None), None]);
+
+        let mut age = Vec::new();
+        put_age(Duration::from_millis(258), &mut age);
+        assert_eq!(age, b"\x0c\0\0\0\0age\x02\x01\0\0\0\0\0\0");
+        assert_eq!(age_in(&age[5..]), Some(Duration::from_millis(258)));
     }
 
     #[tokio::test]

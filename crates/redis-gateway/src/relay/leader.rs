@@ -42,7 +42,7 @@ pub(crate) async fn serve(
     stream.read_exact(&mut [0; RELAY_MAGIC.len()]).await?;
     let (reader, mut writer) = tokio::io::split(stream);
     let mut reader = Reader::new(reader);
-    let (Up::Hello { cluster_id, .. }, _) = timeout(MAX_SILENCE, reader.next()).await?? else {
+    let (Up::Hello { cluster_id, .. }, question) = timeout(MAX_SILENCE, reader.next()).await?? else {
         return Err(invalid("the first frame is no greeting"));
     };
     // A node that is starting does not know its cluster yet.
@@ -57,6 +57,12 @@ pub(crate) async fn serve(
     let outlet = if leads() { switch.outlet(0, patience).await } else { None };
     let Some(outlet) = outlet.filter(|_| leads()) else { return Ok(()) };
     let upstream = &outlet.upstream;
+
+    if question == frames::AGE {
+        let mut answer = Vec::new();
+        frames::put_age(outlet.opened_at.elapsed(), &mut answer);
+        frames::send(&mut writer, &mut answer).await?;
+    }
 
     let (mailbox, relayed) = (Rc::new(Mailbox::default()), RefCell::default());
     let gauge = Gauge::new(&socket, None);

@@ -1,11 +1,11 @@
-//! Redis connections outlive a leader that vanishes, over distant and overloaded links with TLS.
+//! Redis connections outlive a leader that vanishes, over distant and overloaded links with TLS. Their commands do not outlive their clients.
 
 use std::time::Duration;
 
 use raftd_local::certificates::Authority;
 use raftd_local::hosts::{Link, address};
-use raftd_tests::Sites;
-use raftd_tests::sites::{WORLD_TIMERS, ctl, endpoint};
+use raftd_tests::sites::{CONTINENT_TIMERS, WORLD_TIMERS, ctl, endpoint};
+use raftd_tests::{Redis, Sites};
 
 use crate::redis_sessions::{Counter, wait_for_replies};
 
@@ -51,5 +51,35 @@ fn each_command_runs_once_although_the_links_are_full() {
             sites.node(id).kill();
         }
         counters.into_iter().for_each(Counter::finish);
+    });
+}
+
+/// The node sees no end of the connection, as if the network had lost that.
+#[test]
+fn a_leader_that_was_cut_off_resends_no_write() {
+    write_while_cut_off(1, "2.2");
+}
+
+/// It needs an election timeout to notice.
+#[test]
+fn a_follower_that_was_cut_off_resends_no_write() {
+    write_while_cut_off(3, "4.5");
+}
+
+fn write_while_cut_off(cut_off: u8, seconds: &str) {
+    Sites::run(3, |sites| {
+        sites.start_voters(&VOTERS, &CONTINENT_TIMERS);
+        let others = Vec::from_iter(VOTERS.into_iter().filter(|id| *id != cut_off));
+        let mut first = Redis::ready(&endpoint(cut_off));
+        let mut second = Redis::ready(&endpoint(2));
+
+        sites.hosts().set_links(&[cut_off], &others, Link::CUT);
+        first.send(&["SET", "job", "running"]).unwrap();
+        assert_eq!(second.ask("SET job done"), "OK");
+        assert_eq!(second.ask(&format!("BLPOP nothing {seconds}")), "nil");
+        sites.hosts().set_links(&[cut_off], &others, Link::PERFECT);
+
+        assert!(first.receive().is_err());
+        assert_eq!(Redis::ready(&endpoint(cut_off)).ask("GET job"), "done");
     });
 }

@@ -79,6 +79,7 @@ pub(crate) const fn guard_of_closure(cause: Cause) -> Guard {
         | Cause::RelayLost
         | Cause::LostReply
         | Cause::UnknownOutcome
+        | Cause::Abandoned
         | Cause::Stopping
         | Cause::LeaderChanged
         | Cause::EpochEnded

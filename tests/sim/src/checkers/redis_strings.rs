@@ -58,6 +58,7 @@ impl Model for StringModel {
 pub(crate) struct Ticket {
     /// The number of its string.
     pub(crate) string: usize,
+    pub(crate) slot: usize,
     operation: usize,
 }
 
@@ -84,7 +85,7 @@ impl RedisStrings {
         let history = self.histories.get_mut(string).expect("it has just been added");
         self.clock += 1;
         history.push(Operation { client: client as u32, called: self.clock, returned: None, action });
-        Ticket { string, operation: history.len() - 1 }
+        Ticket { string, slot, operation: history.len() - 1 }
     }
 
     pub(crate) fn returned(&mut self, ticket: Ticket, outcome: Option<i64>) {

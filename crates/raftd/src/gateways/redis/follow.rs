@@ -113,7 +113,8 @@ impl Observer for Publisher {
             condition: Condition {
                 // If only this disk is full, the leadership moves and no write needs to fail.
                 is_disk_full: replica.is_out_of_space() && !replica.is_transferring(),
-                is_handing_over: replica.wants_transfer(),
+                is_handing_over: replica.wants_transfer() || replica.is_removing_itself(),
+                is_leaving: replica.is_removing_itself(),
             },
             has_users: machine.store().auth().is_enabled(),
             directory_version: self.published.directory.version(),

@@ -1,15 +1,15 @@
-//! The connections of Redis clients. A client sends a pipeline, waits for its replies, and pauses. It repeats nothing: if its
-//! connection ends, the outcome of what it has sent stays unknown.
+//! The connections of Redis clients. A client sends a pipeline, waits for its replies, and pauses. If its connection ends, the
+//! outcome of what it has sent stays unknown. After a timeout it goes to another node, and repeats an operation there.
 
 use std::collections::VecDeque;
 
-use redis_engine::{ClientId, Dispatch, Notice, Session};
+use redis_engine::{ClientEvent, ClientId, Dispatch, Notice, Session};
 use redis_resp::Reply;
 
 use super::commands::{Call, Question, Role};
 use super::gateway::Gateway;
 use super::sessions::Way;
-use super::{Downward, Redis, RedisEvent, Upward};
+use super::{Downward, Redis, RedisEvent};
 use crate::checkers::Violation;
 use crate::coverage::Count;
 use crate::time::{MILLIS, SECONDS, Time};
@@ -24,6 +24,10 @@ pub(super) struct Client {
     role: Role,
     /// Counts its timers; only the last one is valid.
     serial: u64,
+    /// Stands for the node that has its socket.
+    gateway: u64,
+    /// What it sends again.
+    unanswered: Vec<Call>,
     connection: Option<Connection>,
 }
 
@@ -37,6 +41,14 @@ struct Connection {
     calls: VecDeque<Call>,
 }
 
+impl Connection {
+    fn abandon(&self, world: &mut World, client: usize) {
+        world.trace.line(world.now, || format!("r{client} loses its connection"));
+        world.coverage.add(Count::RedisUnknown, self.calls.len() as u64);
+        self.calls.iter().for_each(|call| call.abandon(world));
+    }
+}
+
 pub(super) fn all() -> Vec<Client> {
     let roles = [
         Role::Reader,
@@ -48,7 +60,8 @@ pub(super) fn all() -> Vec<Client> {
         Role::Subscriber,
         Role::Cacher,
     ];
-    roles.into_iter().map(|role| Client { role, serial: 0, connection: None }).collect()
+    let client = |(role, gateway)| Client { role, serial: 0, gateway, unanswered: Vec::new(), connection: None };
+    roles.into_iter().zip(0..).map(client).collect()
 }
 
 impl Redis {
@@ -88,6 +101,7 @@ impl Redis {
     }
 
     pub(super) fn stop_clients(&mut self, world: &mut World) {
+        self.left.clear();
         (0..self.clients.len()).for_each(|client| self.disconnect(world, client));
     }
 
@@ -100,12 +114,14 @@ impl Redis {
     }
 
     pub(super) fn client_acts(&mut self, world: &mut World, client: usize, serial: u64) {
-        let Client { role, serial: valid, ref connection } = *self.client(client);
+        let Client { role, serial: valid, ref connection, .. } = *self.client(client);
         if serial != valid {
             return;
         }
-        if world.is_healed || connection.as_ref().is_some_and(|connection| !connection.calls.is_empty()) {
+        if world.is_healed || connection.as_ref().is_some_and(|connection| connection.way.is_half_closed) {
             self.disconnect(world, client);
+        } else if connection.as_ref().is_some_and(|connection| !connection.calls.is_empty()) {
+            self.time_out(world, client);
         }
         if !world.is_healed {
             self.send_pipeline(world, client, role);
@@ -119,7 +135,10 @@ impl Redis {
             return self.act_after(world, client, 300 * MILLIS);
         };
         let mut bytes = Vec::new();
-        for call in self.draw_pipeline(world, client, role, is_first, &mut bytes) {
+        let unanswered = std::mem::take(&mut self.client(client).unanswered);
+        let mut calls = self.repeat(world, client, &unanswered, &mut bytes);
+        calls.extend(self.draw_pipeline(world, client, role, is_first, &mut bytes));
+        for call in calls {
             world
                 .trace
                 .line(world.now, || format!("r{client} → {:?} {call:?}", connection.way.node.map(|node| node + 1)));
@@ -129,6 +148,10 @@ impl Redis {
         for piece in std::iter::once(bytes).chain(rest) {
             connection.way.send_input(world, self.delay(), piece);
         }
+        if matches!(role, Role::Reader | Role::Writer | Role::Worker) && self.random.chance(30) {
+            world.coverage.count(Count::RedisHalfClosed);
+            connection.way.half_close(world, self.delay());
+        }
         self.client(client).connection = Some(connection);
         let patience = if self.has_mishap(world) { self.delay() } else { PATIENCE };
         self.act_after(world, client, patience);
@@ -137,7 +160,8 @@ impl Redis {
     fn connect(&mut self, world: &mut World, client: usize, role: Role) -> Option<Connection> {
         // At a later executor, the audit might come before the last jobs are pushed back.
         let has_session = !matches!(role, Role::Auditor) && self.random.chance(800);
-        let way = self.open_way(world, client, has_session)?;
+        let gateway = self.client(client).gateway;
+        let way = self.open_way(world, gateway, has_session)?;
 
         Some(Connection {
             way,
@@ -148,16 +172,34 @@ impl Redis {
         })
     }
 
-    /// The client gives its connection up. The executor learns that later, and may serve it until then.
-    fn disconnect(&mut self, world: &mut World, client: usize) {
+    /// The client goes to another node. Its former one may have lost the executor, and look for the next.
+    fn time_out(&mut self, world: &mut World, client: usize) {
         let Some(mut connection) = self.client(client).connection.take() else { return };
-        world.trace.line(world.now, || format!("r{client} loses its connection"));
-        world.coverage.add(Count::RedisUnknown, connection.calls.len() as u64);
-        connection.calls.iter().for_each(|call| call.abandon(world));
-        if self.random.chance(500) {
-            connection.way.send(world, self.delay(), Upward::InputEnded);
+        connection.abandon(world, client);
+        self.client(client).gateway += self.clients.len() as u64;
+
+        let is_detached =
+            connection.way.node.is_none() || (self.random.chance(500) && self.detach(world, &mut connection.way));
+        if is_detached {
+            self.leave_behind(world, connection.way, connection.calls.iter().any(Call::is_write));
+        } else {
+            self.close(world, connection.way);
         }
-        connection.way.send(world, self.random.below(300 * MILLIS), Upward::Closed);
+        self.client(client).unanswered = connection.calls.into();
+    }
+
+    fn disconnect(&mut self, world: &mut World, client: usize) {
+        let Some(connection) = self.client(client).connection.take() else { return };
+        connection.abandon(world, client);
+        self.close(world, connection.way);
+    }
+
+    /// The executor learns that later, and may serve the connection until then.
+    fn close(&mut self, world: &mut World, mut way: Way) {
+        if self.random.chance(500) {
+            way.send(world, self.delay(), ClientEvent::InputEnded);
+        }
+        way.send(world, self.random.below(300 * MILLIS), ClientEvent::Closed);
     }
 
     fn take_connection(&mut self, is_wanted: impl Fn(&Way) -> bool) -> Option<(usize, Connection)> {
@@ -166,8 +208,14 @@ impl Redis {
     }
 
     pub(super) fn resume(&mut self, world: &mut World, id: ClientId) {
-        let Some((client, mut connection)) = self.take_connection(|way| way.id == id) else { return };
+        let Some((client, mut connection)) = self.take_connection(|way| way.id == id) else {
+            return self.resume_left(world, id);
+        };
 
+        if !self.may_resume(world, &connection.way, connection.calls.is_empty()) {
+            connection.abandon(world, client);
+            return self.pause(world, client);
+        }
         if !self.attach(world, &mut connection.way) {
             world.schedule_redis(world.now + 100 * MILLIS, RedisEvent::Resume { connection: id });
         }
@@ -223,7 +271,8 @@ impl Redis {
         if delivery.wants_report && !self.has_mishap(world) {
             // A late report meets the receipts of the next pops in the pipeline.
             let delay = if connection.calls.len() > 1 { self.random.below(SECONDS) } else { self.delay() };
-            connection.way.send(world, delay, Upward::Written(connection.way.received_bytes));
+            let written = ClientEvent::Written { bytes: connection.way.received_bytes, has_arrived: true };
+            connection.way.send(world, delay, written);
         }
 
         connection.unread.extend(&delivery.bytes);

@@ -94,6 +94,14 @@ pub(super) enum Call {
 }
 
 impl Call {
+    /// Whether it certainly changes something.
+    pub(super) const fn is_write(&self) -> bool {
+        match self {
+            Self::String(_, action) => !matches!(action, Action::Get),
+            _ => matches!(self, Self::Drain(_) | Self::Deletion | Self::Publish(_) | Self::Push(_) | Self::Pop),
+        }
+    }
+
     /// Its reply will never arrive.
     pub(super) const fn abandon(self, world: &mut World) {
         if matches!(self, Self::Pop) {
@@ -178,6 +186,28 @@ impl Pipeline<'_> {
 }
 
 impl Redis {
+    /// Appends the first operation on a string among `calls` again. It gets a new value, which tells the checker which one has run.
+    pub(super) fn repeat(
+        &mut self,
+        world: &mut World,
+        client: usize,
+        calls: &[Call],
+        bytes: &mut Vec<u8>,
+    ) -> Vec<Call> {
+        let mut pipeline = Pipeline { client, bytes, calls: Vec::new() };
+
+        if let Some(Call::String(ticket, action)) = calls.iter().find(|call| matches!(call, Call::String(..))) {
+            self.last_value += 1_000;
+            let action = match action {
+                Action::Set(_) => Action::Set(self.last_value),
+                Action::Swap(_) => Action::Swap(self.last_value),
+                Action::Get | Action::Increment => *action,
+            };
+            self.add_operation(world, &mut pipeline, ticket.slot, action);
+        }
+        pipeline.calls
+    }
+
     /// Appends the next commands of a client to `bytes`.
     pub(super) fn draw_pipeline(
         &mut self,

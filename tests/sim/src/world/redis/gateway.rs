@@ -5,7 +5,6 @@
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
-use std::net::{Ipv4Addr, SocketAddr};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,11 +14,13 @@ use kv_service::RedisLease;
 use raft_core::{Raft, Term};
 use raft_node::Failure;
 use raft_node::testing::guards::Circumstance;
-use redis_engine::{Anybody, ClientId, Clock, Dispatch, Executor, Peer, Reason, Request, Round, Settings};
+use redis_engine::{
+    ClientEvent, ClientId, Clock, Closures, Dispatch, Event, Executor, Reason, Request, Round, Settings, Setup,
+};
 use redis_state::{Entry, Progress};
 use tokio::sync::oneshot::{self, error::TryRecvError};
 
-use super::{Downward, Redis, RedisEvent, Upward};
+use super::{Downward, Redis, RedisEvent};
 use crate::checkers::false_alarms::guard_of_closure;
 use crate::coverage::Count;
 use crate::node::{Process, ProcessEvent};
@@ -91,8 +92,8 @@ struct Epoch {
 }
 
 impl Epoch {
-    fn check_closures(&mut self, world: &mut World, node: usize) {
-        for (reason, closures) in self.executor.take_closures() {
+    fn check_closures(&self, world: &mut World, node: usize, closures: BTreeMap<Reason, Closures>) {
+        for (reason, closures) in closures {
             world.coverage.add(Count::RedisNotResumed, closures.count);
             world.trace.line(world.now, || format!("an executor closes a connection: {}", reason.text));
 
@@ -125,8 +126,9 @@ impl Gateway {
     }
 
     /// Returns how far its executor is settled.
-    pub(super) fn accept(&mut self, connection: ClientId) -> Option<Progress> {
+    pub(super) fn accept(&mut self, connection: ClientId, is_resumed: bool) -> Option<Progress> {
         let epoch = self.epoch.as_mut()?;
+        epoch.has_resumed |= is_resumed;
         epoch.connections.insert(connection, 0);
         epoch.executor.settled()
     }
@@ -180,31 +182,16 @@ impl Redis {
         }
     }
 
-    pub(super) fn reach_executor(&mut self, world: &mut World, node: usize, connection: ClientId, what: Upward) {
+    pub(super) fn reach_executor(&mut self, world: &mut World, node: usize, connection: ClientId, what: ClientEvent) {
         let Some(gateway) = self.gateways.get_mut(&node) else { return };
         let Some(epoch) = gateway.epoch.as_mut().filter(|epoch| epoch.connections.contains_key(&connection)) else {
             return;
         };
 
-        let peer = || Peer { address: SocketAddr::from((Ipv4Addr::LOCALHOST, 0)), user: Arc::new(Anybody) };
-        match what {
-            Upward::Opened { ticket: Some(ticket), is_resumed } => {
-                epoch.has_resumed |= is_resumed;
-                epoch.executor.handle_attached(connection, peer(), &ticket);
-            }
-            Upward::Opened { ticket: None, .. } => epoch.executor.handle_connected(connection, peer()),
-            Upward::Lost => {
-                epoch.connections.remove(&connection);
-                epoch.executor.handle_lost(connection);
-            }
-            Upward::Input(bytes) => epoch.executor.handle_input(connection, bytes.as_slice().into()),
-            Upward::InputEnded => epoch.executor.handle_input_ended(connection),
-            Upward::Written(bytes) => epoch.executor.handle_written(connection, bytes),
-            Upward::Closed => {
-                epoch.connections.remove(&connection);
-                epoch.executor.handle_disconnected(connection);
-            }
+        if matches!(what, ClientEvent::Lost | ClientEvent::Closed) {
+            epoch.connections.remove(&connection);
         }
+        epoch.executor.step(Event::Client(connection, what));
         gateway.plan_turn(world, node, world.now);
     }
 
@@ -250,7 +237,7 @@ impl Redis {
         }
         for (request, progress) in std::mem::take(&mut gateway.answers) {
             match (request, &mut gateway.epoch) {
-                (Some(request), Some(epoch)) => epoch.executor.handle_answer(&request, progress),
+                (Some(request), Some(epoch)) => epoch.executor.step(Event::Answer(request, progress)),
                 _ => {
                     let begin =
                         |progress: Progress| self.begin_epoch(world, node, progress.epoch, gateway.is_read_only);
@@ -261,37 +248,37 @@ impl Redis {
         let is_deposed = gateway.believed != gateway.begun_in;
         let Some(epoch) = &mut gateway.epoch else { return !is_deposed && !gateway.asked.is_empty() };
         if is_deposed && epoch.drains_until.is_none() {
-            epoch.executor.drain();
+            epoch.executor.step(Event::Deposed);
             epoch.drains_until = Some(world.now + DRAIN_LIMIT);
         }
-        epoch.executor.set_disk_full(is_disk_full);
+        epoch.executor.step(Event::DiskFull(is_disk_full));
         if is_disk_full {
             world.checkers.redis_probes().allow_hidden_expiry();
         }
         // A transfer that is prepared, and then mostly fails.
         if !world.is_healed && self.random.chance(10) {
-            epoch.executor.prepare_handover();
+            epoch.executor.step(Event::HandoverPlanned { leaving_gateway: None });
         }
         if gateway.is_read_only {
             // It cannot note its messages in the log, and another executor may have the subscriber.
             world.checkers.redis_messages.begin_anew();
         }
 
-        let Round { requests, dispatches, .. } = epoch.executor.work();
+        let Round { requests, dispatches, closures, .. } = epoch.executor.work();
         world.coverage.add(Count::RedisDrained, if is_deposed { dispatches.len() as u64 } else { 0 });
         self.dispatch(world, epoch, dispatches);
-        epoch.check_closures(world, node);
+        epoch.check_closures(world, node, closures);
 
         let resumes = epoch.executor.is_ready_to_hand_over();
         if resumes {
             world.coverage.count(Count::RedisHandover);
-            epoch.executor.cancel_handover();
+            epoch.executor.step(Event::HandoverCancelled);
         }
 
         let hands_over = resumes && self.random.chance(300);
         if hands_over || epoch.executor.is_over() || epoch.drains_until.is_some_and(|until| world.now >= until) {
             world.coverage.add(Count::RedisJobReturned, epoch.executor.statistics().returned_elements);
-            epoch.executor.end(Reason::STOPPING);
+            epoch.executor.step(Event::Ended(Reason::STOPPING));
             let last = epoch.executor.work().dispatches;
             self.dispatch(world, epoch, last);
             return false;
@@ -330,11 +317,10 @@ impl Redis {
         let clock = Box::new(SimClock { now: Rc::clone(&self.now), start });
         let settings =
             Settings { has_receipts: self.plan.has_receipts, buffer_bytes: BUFFER_BYTES, ..Settings::default() };
-        let create = if is_read_only { Executor::read_only } else { Executor::new };
-        let mut executor = create(draft, settings, clock, self.random.bits());
+        let setup = Setup { is_read_only, patience: Some(Duration::from_secs(1)), ..Setup::default() };
+        let mut executor = Executor::start(draft, settings, clock, self.random.bits(), setup);
         // With a long one, no renewed proof shows an executor that it was replaced.
-        executor.set_election_timeout(Duration::from_nanos(self.random.pick(&[150 * MILLIS, 30 * SECONDS])));
-        executor.enable_sessions(Duration::from_secs(1));
+        executor.step(Event::ElectionTimeout(Duration::from_nanos(self.random.pick(&[150 * MILLIS, 30 * SECONDS]))));
         let server = &mut world.node_mut(node).process.as_mut()?.server;
         let lease = self.plan.has_lease_reads.then(|| server.with_service(|service, _| service.share_redis_lease()));
         Some(Epoch { executor, connections: BTreeMap::new(), has_resumed: false, drains_until: None, lease })

@@ -5,6 +5,7 @@
 //! | `gateway` | drives a server's [`redis_engine::Executor`] as `redis-gateway` does, but with delays and losses |
 //! | `clients` | connections, and the bytes on them |
 //! | `sessions` | how a connection moves from one executor to the next |
+//! | `leaving` | what becomes of the commands of a client that has timed out |
 //! | `pushes` | the clients that subscribe and that cache |
 //! | `commands` | what clients send, and what the checkers learn from the replies |
 //! | `probes` | reads that meet uncommitted writes on purpose |
@@ -15,6 +16,7 @@
 mod clients;
 mod commands;
 mod gateway;
+mod leaving;
 mod probes;
 mod pushes;
 mod sessions;
@@ -24,12 +26,13 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use bytes::Bytes;
-use redis_engine::{ClientId, Dispatch, Ticket};
+use redis_engine::{ClientEvent, ClientId, Dispatch};
 use redis_resp::Reply;
 use redis_state::Progress;
 
 use self::clients::Client;
 use self::gateway::Gateway;
+use self::leaving::Left;
 use self::probes::Prober;
 use super::{Event, World};
 use crate::checkers::Violation;
@@ -47,24 +50,13 @@ pub(crate) enum RedisEvent {
     /// A gateway takes what has arrived, and flushes its executor.
     Turn { node: usize },
     /// Something of a connection reaches its executor.
-    ToExecutor { node: usize, connection: ClientId, what: Upward },
+    ToExecutor { node: usize, connection: ClientId, what: ClientEvent },
     /// Something of an executor reaches the node that has a client's socket.
     ToClient { connection: ClientId, what: Downward },
     /// A connection that has lost its executor looks for another.
     Resume { connection: ClientId },
     /// A client's timer.
     Client { client: usize, serial: u64 },
-}
-
-/// What an executor learns about a connection.
-#[derive(Debug)]
-pub(crate) enum Upward {
-    Opened { ticket: Option<Box<Ticket>>, is_resumed: bool },
-    Input(Vec<u8>),
-    InputEnded,
-    Written(u64),
-    Lost,
-    Closed,
 }
 
 /// What a connection learns from its executor.
@@ -87,6 +79,7 @@ pub(crate) struct Redis {
     /// a later epoch that has the same number.
     late_parts: BTreeMap<u64, (u64, Bytes)>,
     clients: Vec<Client>,
+    left: BTreeMap<ClientId, Left>,
     prober: Prober,
     /// What the client that caches has read, until it is invalidated.
     cached: Option<Reply>,
@@ -107,6 +100,7 @@ impl Redis {
             gateways: BTreeMap::new(),
             late_parts: BTreeMap::new(),
             clients: clients::all(),
+            left: BTreeMap::new(),
             prober: Prober::default(),
             cached: None,
             watched: None,

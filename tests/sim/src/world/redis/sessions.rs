@@ -1,9 +1,13 @@
 //! The node that has a client's socket. Here each client has its own, which outlives all executors.
 
-use redis_engine::{ClientId, InputBudget, Session, SessionId};
+use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::Arc;
+use std::time::Duration;
+
+use redis_engine::{Anybody, ClientEvent, ClientId, InputBudget, Peer, Presence, Session, SessionId};
 use redis_state::Progress;
 
-use super::{Redis, RedisEvent, Upward};
+use super::{Redis, RedisEvent};
 use crate::time::{SECONDS, Time};
 use crate::world::World;
 
@@ -15,6 +19,8 @@ pub(super) struct Way {
     pub(super) node: Option<usize>,
     /// `None` behind a follower of an earlier release.
     pub(super) session: Option<Session>,
+    pub(super) presence: Presence,
+    pub(super) is_half_closed: bool,
     pub(super) settled: Option<Progress>,
     /// From the present executor.
     pub(super) received_bytes: u64,
@@ -23,7 +29,7 @@ pub(super) struct Way {
 }
 
 impl Way {
-    pub(super) fn send(&mut self, world: &mut World, delay: Time, what: Upward) {
+    pub(super) fn send(&mut self, world: &mut World, delay: Time, what: ClientEvent) {
         let Some(node) = self.node else { return };
 
         self.arrives_at = self.arrives_at.max(world.now + delay);
@@ -31,20 +37,35 @@ impl Way {
     }
 
     pub(super) fn send_input(&mut self, world: &mut World, delay: Time, input: Vec<u8>) {
+        self.presence.note_input(Duration::from_nanos(world.now));
         if let Some(session) = &mut self.session {
             session.note_input(&input);
         }
-        self.send(world, delay, Upward::Input(input));
+        self.send(world, delay, ClientEvent::Input(input.as_slice().into()));
+    }
+
+    pub(super) fn half_close(&mut self, world: &mut World, delay: Time) {
+        self.is_half_closed = true;
+        self.presence.note_end();
+        self.send(world, delay, ClientEvent::InputEnded);
     }
 }
 
 impl Redis {
-    pub(super) fn open_way(&mut self, world: &mut World, client: usize, has_session: bool) -> Option<Way> {
-        let id = SessionId { gateway: client as u64, connection: self.last_connection };
+    pub(super) fn open_way(&mut self, world: &mut World, gateway: u64, has_session: bool) -> Option<Way> {
+        let id = SessionId { gateway, connection: self.last_connection };
         let session = has_session.then(|| Session::new(id, InputBudget::within(1 << 20)));
 
-        let mut way =
-            Way { id: ClientId::default(), node: None, session, settled: None, received_bytes: 0, arrives_at: 0 };
+        let mut way = Way {
+            id: ClientId::default(),
+            node: None,
+            session,
+            presence: Presence::default(),
+            is_half_closed: false,
+            settled: None,
+            received_bytes: 0,
+            arrives_at: 0,
+        };
         self.attach(world, &mut way).then_some(way)
     }
 
@@ -58,13 +79,18 @@ impl Redis {
         self.last_connection += 1;
         way.id = ClientId(self.last_connection);
         way.node = Some(**node);
-        way.settled = gateway.accept(way.id);
+        way.settled = gateway.accept(way.id, is_resumed);
         way.received_bytes = 0;
         way.arrives_at = 0;
+        way.presence.note_attachment(Duration::from_nanos(world.now));
 
         let (ticket, input) = way.session.as_ref().map(|session| session.attach(self.last_connection)).unzip();
-        way.send(world, self.delay(), Upward::Opened { ticket, is_resumed });
-        way.send(world, self.delay(), Upward::Input(input.unwrap_or_default().into()));
+        let peer = Peer { address: SocketAddr::from((Ipv4Addr::LOCALHOST, 0)), user: Arc::new(Anybody) };
+        way.send(world, self.delay(), ClientEvent::opened(peer, ticket));
+        way.send(world, self.delay(), ClientEvent::Input(input.unwrap_or_default()));
+        if way.is_half_closed {
+            way.send(world, self.delay(), ClientEvent::InputEnded);
+        }
         true
     }
 
@@ -73,7 +99,7 @@ impl Redis {
         let can_go_on = way.session.as_mut().is_some_and(|session| session.detach(way.settled).is_ok());
 
         if can_go_on {
-            way.send(world, self.random.below(SECONDS / 4), Upward::Lost);
+            way.send(world, self.random.below(SECONDS / 4), ClientEvent::Lost);
             way.node = None;
             world.schedule_redis(world.now + self.delay(), RedisEvent::Resume { connection: way.id });
         }

@@ -1,0 +1,151 @@
+//! Whether a client may have left. One that times out goes on at another node, and its old command must not overtake what it does there.
+//!
+//! The end of its input shows that. But the end may be lost with the network, so a node that was *absent*, which means paused or cut off
+//! while a leader served others, cannot know. All times are on one monotonic clock.
+
+use std::time::Duration;
+
+use crate::closures::Reason;
+
+/// No machine vanishes and starts again within this time.
+const MIN_REBOOT: Duration = Duration::from_secs(2);
+/// A busy node that stays with the majority may learn of its leader this late, however short the election timeout is.
+const MIN_ABSENCE: Duration = Duration::from_millis(500);
+
+/// What a node knows about the client of one connection.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Presence {
+    last_input: Duration,
+    /// No earlier absence matters.
+    attached_at: Duration,
+    has_ended: bool,
+}
+
+impl Presence {
+    /// Notes input that has just arrived.
+    pub const fn note_input(&mut self, now: Duration) {
+        self.last_input = now;
+    }
+
+    /// Notes that the client has closed the connection, or its half of it. TCP does not tell which.
+    pub const fn note_end(&mut self) {
+        self.has_ended = true;
+    }
+
+    /// Notes that the connection goes to an executor.
+    pub const fn note_attachment(&mut self, now: Duration) {
+        self.attached_at = now;
+    }
+
+    /// Why the client may have left, given the end of its node's last absence.
+    #[must_use]
+    pub fn doubt(&self, absent_until: Option<Duration>) -> Option<Reason> {
+        if self.has_ended {
+            return Some(Reason::ABANDONED);
+        }
+
+        let seen_at = self.last_input.max(self.attached_at);
+        absent_until.is_some_and(|until| seen_at <= until).then_some(Reason::ABSENT)
+    }
+
+    /// Whether a reset comes from the client's program. Some libraries close a connection in that way, which overtakes the acknowledgement
+    /// of their last reply. A machine that has restarted sends one too, and has received nothing.
+    #[must_use]
+    pub fn is_reset_deliberate(&self, now: Duration) -> bool {
+        now < self.last_input + MIN_REBOOT
+    }
+}
+
+/// When a node has known which leader.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Contact {
+    /// Of the latest leader.
+    term: u64,
+    /// Present while it knows no leader.
+    lost_at: Option<Duration>,
+    /// From when to when it has last been without the leader of that term.
+    gap: (Duration, Duration),
+    absent_until: Option<Duration>,
+}
+
+impl Contact {
+    /// Notes the term of the leader that the node knows, if any.
+    pub fn note_leader(&mut self, now: Duration, term: Option<u64>) {
+        let Some(term) = term else {
+            self.lost_at.get_or_insert(now);
+            return;
+        };
+
+        let lost_at = self.lost_at.take();
+        if std::mem::replace(&mut self.term, term) != term {
+            self.gap = (Duration::ZERO, now);
+        } else if let Some(lost_at) = lost_at {
+            self.gap = (lost_at, now);
+        }
+    }
+
+    /// Notes since when the executor of that leader serves clients.
+    pub fn note_executor(&mut self, serves_since: Duration, election_timeout: Duration) {
+        let (from, until) = self.gap;
+        let missed = until.saturating_sub(from.max(serves_since));
+
+        if missed > election_timeout.max(MIN_ABSENCE) {
+            self.absent_until = Some(until);
+        }
+    }
+
+    /// The end of the node's last absence.
+    #[must_use]
+    pub const fn absent_until(&self) -> Option<Duration> {
+        self.absent_until
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const fn at(seconds: u64) -> Duration {
+        Duration::from_secs(seconds)
+    }
+
+    #[test]
+    fn a_node_was_absent_only_if_a_leader_has_served_without_it() {
+        for (what, leaders, serves_since, is_absent) in [
+            ("a paused leader", &[(20, Some(2))][..], 11, true),
+            ("cut off from a new leader", &[(10, None), (20, Some(2))], 11, true),
+            ("cut off from the same leader", &[(10, None), (19, None), (20, Some(1))], 1, true),
+            ("a long election", &[(10, None), (20, Some(2))], 20, false),
+            ("a lost heartbeat", &[(19, None), (20, Some(1))], 1, false),
+            ("a link that is opened late", &[(10, Some(2)), (20, Some(2))], 10, false),
+        ] {
+            let mut contact = Contact::default();
+            contact.note_leader(at(1), Some(1));
+            leaders.iter().for_each(|(time, term)| contact.note_leader(at(*time), *term));
+
+            contact.note_executor(at(serves_since), at(1));
+            assert_eq!(contact.absent_until(), is_absent.then_some(at(20)), "{what}");
+        }
+    }
+
+    #[test]
+    fn an_absence_matters_until_the_client_is_heard_or_has_moved() {
+        for note in [Presence::note_input, Presence::note_attachment] {
+            let mut presence = Presence::default();
+            note(&mut presence, at(5));
+
+            let doubts = [None, Some(at(4)), Some(at(6))].map(|absent_until| presence.doubt(absent_until));
+            assert_eq!(doubts, [None, None, Some(Reason::ABSENT)]);
+        }
+    }
+
+    #[test]
+    fn a_new_leader_does_not_make_a_reset_deliberate() {
+        let mut presence = Presence::default();
+        presence.note_input(at(5));
+        assert!(presence.is_reset_deliberate(at(6)));
+
+        presence.note_attachment(at(9));
+        assert!(!presence.is_reset_deliberate(at(9)));
+    }
+}
