@@ -4,14 +4,12 @@
 //! request would then overtake its later ones.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 const BEAT_INTERVAL_MS: u64 = 100;
 /// A shorter gap between two beats happens on any busy machine, and few clients time out within it.
 const MIN_STANDSTILL_MS: u64 = 500;
-/// The kernel's times are counted in ticks of up to half of this.
-const KERNEL_SLACK: Duration = Duration::from_millis(20);
 
 /// When a process has last run, and when it has last woken from a standstill.
 #[derive(Debug)]
@@ -20,12 +18,14 @@ pub struct Pulse {
     last_beat_ms: AtomicU64,
     /// Zero before the first standstill.
     woke_ms: AtomicU64,
+    /// Since that was last reported.
+    has_dropped: AtomicBool,
 }
 
 impl Pulse {
-    /// Returns one that beats for as long as `runtime` lasts.
+    /// Returns one that beats for as long as `runtime` lasts. It calls `report` when input was dropped.
     #[must_use]
-    pub fn start(runtime: &tokio::runtime::Handle) -> Arc<Self> {
+    pub fn start(runtime: &tokio::runtime::Handle, report: impl Fn() + Send + 'static) -> Arc<Self> {
         let pulse = Arc::new(Self::since(Instant::now()));
 
         let beating = Arc::clone(&pulse);
@@ -33,13 +33,16 @@ impl Pulse {
             loop {
                 tokio::time::sleep(Duration::from_millis(BEAT_INTERVAL_MS)).await;
                 beating.beat(Instant::now());
+                if beating.has_dropped.swap(false, Ordering::Relaxed) {
+                    report();
+                }
             }
         });
         pulse
     }
 
     const fn since(start: Instant) -> Self {
-        Self { start, last_beat_ms: AtomicU64::new(0), woke_ms: AtomicU64::new(0) }
+        Self { start, last_beat_ms: AtomicU64::new(0), woke_ms: AtomicU64::new(0), has_dropped: AtomicBool::new(false) }
     }
 
     /// Returns `woke_ms`. Each reader beats too, since it may wake before the timer does.
@@ -90,8 +93,9 @@ impl Standstills {
 
         // Where the system does not tell, only input that is read at once can be that old.
         let age = age().unwrap_or(Duration::from_millis(MIN_STANDSTILL_MS));
-        let has_lain = self.time_since_last(now).is_some_and(|awake| awake <= age + KERNEL_SLACK);
+        let has_lain = self.time_since_last(now).is_some_and(|awake| awake < age);
         if has_lain && is_closed() {
+            self.pulse.has_dropped.store(true, Ordering::Relaxed);
             return true;
         }
 

@@ -18,7 +18,7 @@
 //! | `commands` | one file for each family; a command is one row (`command`) and one function |
 //! | `db`, `types` | keys, expiry and rights; the layouts of lists, sorted sets, streams and HyperLogLogs |
 //! | `clients`, `receipts`, `sources` | connections and what they wait for; pops whose reply may be lost; scripts |
-//! | `sessions`, `closures` | connections that outlive their executor; why the server ends one |
+//! | `sessions`, `resending`, `closures` | connections that outlive their executor; what goes with them; why the server ends one |
 //! | `response`, `memory` | replies of any size; what waits when the memory of connections is short |
 //! | `activity`, `reports`, `counters` | what clients have done: for metrics, the slow log, the audit log and `INFO` |
 //! | `args`, `error`, `glob`, `limits`, `time_limit`, `environment` | what all of them use |
@@ -54,6 +54,7 @@ mod proofs;
 mod receipts;
 mod reports;
 mod requests;
+mod resending;
 mod response;
 mod server;
 mod sessions;
@@ -84,7 +85,7 @@ pub use reports::{
 };
 pub use server::Login;
 #[doc(hidden)]
-pub use sessions::{Contact, InputBudget, Notice, Presence, Session, SessionId, Ticket};
+pub use sessions::{Contact, Doubt, InputBudget, Notice, Presence, Session, SessionId, Ticket};
 
 /// The README's example is compiled as a test.
 #[cfg(doctest)]

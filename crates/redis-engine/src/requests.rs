@@ -30,16 +30,15 @@ impl Server {
             }
             return false;
         }
-        let standing = self.act_for(id);
+        self.sender = id;
         let request_bytes =
             if self.mode == Mode::Sentinel { MAX_SENTINEL_REQUEST_BYTES } else { MAX_TRANSACTION_BYTES };
         let limits = Limits {
             arguments: MAX_ARGUMENTS,
             argument_bytes: MAX_VALUE_BYTES.min(request_bytes),
             request_bytes,
-            is_authenticated: standing != Standing::Anonymous,
+            is_authenticated: client.user.standing() != Standing::Anonymous,
         };
-        let client = self.client();
         match client.incoming.decode(&limits) {
             Ok(Some(request)) => {
                 let trail = client.trail.as_mut();

@@ -123,7 +123,7 @@ impl Attachment<'_> {
 
         let Some(mut session) = self.session.map(RefCell::borrow_mut) else { return Ok(()) };
         session.note_input(input);
-        if self.mailbox.window.is_unlimited() { session.check_resending(None) } else { Ok(()) }
+        if self.mailbox.window.is_unlimited() { session.check_input() } else { Ok(()) }
     }
 
     /// Some libraries close a connection by resetting it. To the executor, the client has then ended it like any other.

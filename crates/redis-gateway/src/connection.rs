@@ -17,6 +17,10 @@ use crate::closed::{Closed, NO_NEXT_LEADER};
 use crate::node::{Caller, ClientGuard};
 use crate::upstream::{Event, Mailbox, Opening, Outlet, Switch};
 
+/// A link that was lost during a standstill is given up within this time after it.
+const JUST_WOKEN: Duration = Duration::from_secs(1);
+const NOT_EXECUTED: &[u8] = b"-LOADING raftd had no leader, and runs no late write for a connection that is closed\r\n";
+
 /// What the connections of a gateway share.
 pub(crate) struct Connections {
     /// The gateway's part of each [`SessionId`].
@@ -42,12 +46,17 @@ struct Connection {
 
 impl Connection {
     /// Checks that what has waited for a leader may go to `outlet`.
-    async fn check_resending(&mut self, outlet: &Outlet, absent_until: Option<Duration>) -> Result<(), Reason> {
+    async fn check_resending(
+        &mut self,
+        outlet: &Outlet,
+        now: Duration,
+        absent_until: Option<Duration>,
+    ) -> Result<(), Reason> {
         let presence = self.presence.get_mut();
         if self.socket.has_peer_closed() {
             presence.note_end();
         }
-        let doubt = presence.doubt(absent_until);
+        let doubt = presence.doubt(now, absent_until);
 
         // What still lies in the socket has waited too.
         if doubt.is_some()
@@ -67,32 +76,32 @@ impl Connections {
         caller: Caller,
         guard: Rc<dyn ClientGuard>,
         mut outlet: Outlet,
-        has_awaited_leader: bool,
+        leaderless_since: Option<Duration>,
     ) {
         let id = self.switch.next_client();
         let mut connection = self.open(stream, id);
         let mut mailbox = Rc::new(Mailbox::of_client(&guard));
-        let mut verdict = if has_awaited_leader { connection.check_resending(&outlet, None).await } else { Ok(()) };
+
+        if let Some(since) = leaderless_since {
+            connection.presence.get_mut().note_waiting(since);
+            if let Err(reason) = connection.check_resending(&outlet, self.clock.monotonic(), None).await {
+                self.closed.add_one(reason, caller.address);
+                return finish(connection.reader.unsplit(connection.writer), NOT_EXECUTED).await;
+            }
+        }
 
         loop {
-            if let Err(reason) = verdict {
-                break self.closed.add_one(reason, caller.address);
-            }
-
             // The executor counts the connections that it ends.
             outlet = match self.attach(id, &mut connection, (&caller, &*guard), &outlet, &mailbox).await {
                 Ending::Closed => break,
                 Ending::Broken(None) => return,
                 Ending::Broken(Some(reason)) => return self.closed.add_one(reason, caller.address),
-                Ending::Detached => match self.next_outlet(outlet, &connection.session).await {
+                Ending::Detached => match self.next_outlet(outlet, &mut connection).await {
                     Ok(next) => next,
                     Err(reason) => break self.closed.add_one(reason, caller.address),
                 },
             };
             mailbox = Rc::new(mailbox.successor());
-
-            let absent_until = self.absent_until(&connection.socket);
-            verdict = connection.check_resending(&outlet, absent_until).await;
         }
 
         finish(connection.reader.unsplit(connection.writer), b"").await;
@@ -136,15 +145,14 @@ impl Connections {
         ending
     }
 
-    /// A follower that has stood still may never have missed its leader, and only lose its link when it wakes.
-    fn absent_until(&self, socket: &Socket) -> Option<Duration> {
-        let since_standstill = socket.time_since_standstill().filter(|time| *time < 2 * self.patience);
-        let woke_at = since_standstill.map(|time| self.clock.monotonic().saturating_sub(time));
-        self.contact.borrow().absent_until().max(woke_at)
-    }
+    async fn next_outlet(&self, former: Outlet, connection: &mut Connection) -> Result<Outlet, Reason> {
+        let detached_at = self.clock.monotonic();
+        connection.session.get_mut().detach(former.settled())?;
+        connection.presence.get_mut().note_waiting(detached_at);
 
-    async fn next_outlet(&self, former: Outlet, session: &RefCell<Session>) -> Result<Outlet, Reason> {
-        session.borrow_mut().detach(former.settled())?;
+        // A follower that has stood still may never have missed its leader, and only lose its link.
+        let awake = connection.socket.time_since_standstill().filter(|awake| *awake < JUST_WOKEN);
+        let woke_at = awake.map(|awake| detached_at.saturating_sub(awake));
 
         // A link stays open for as long as anybody could send on it.
         let generation = former.generation;
@@ -152,7 +160,11 @@ impl Connections {
 
         // This wait begins with the failure, so it must leave time for a second election.
         let next = self.stopping.run_until_cancelled(self.switch.outlet(generation, 2 * self.patience)).await;
-        next.ok_or(Reason::STOPPING)?.ok_or(NO_NEXT_LEADER)
+        let next = next.ok_or(Reason::STOPPING)?.ok_or(NO_NEXT_LEADER)?;
+
+        let absent_until = self.contact.borrow().absent_until().max(woke_at);
+        connection.check_resending(&next, self.clock.monotonic(), absent_until).await?;
+        Ok(next)
     }
 }
 

@@ -242,13 +242,16 @@ impl<N: Node> Thread<N> {
         let shared = Rc::clone(&self.shared);
         let view = self.node.view();
         let first_term = view.borrow().route.term();
+        let accepted_at = shared.clock.monotonic();
         self.connections.spawn_local(async move {
             let Connections { ref switch, ref closed, patience, .. } = *shared;
             match arrival {
                 Arrival::Client(stream, caller, guard) => match switch.outlet(0, patience).await {
                     Some(outlet) => {
                         let has_awaited_leader = view.borrow().route.term() != first_term;
-                        shared.serve(stream, caller, guard.into(), outlet, has_awaited_leader).await;
+                        let could_go_elsewhere = view.borrow().cluster.others > 0;
+                        let leaderless_since = (has_awaited_leader && could_go_elsewhere).then_some(accepted_at);
+                        shared.serve(stream, caller, guard.into(), outlet, leaderless_since).await;
                     }
                     None => {
                         let error = if view.borrow().route == Route::BelowLevel { BELOW_LEVEL } else { NO_LEADER };

@@ -44,7 +44,11 @@ impl Region {
     }
 
     pub fn key(self, database: u8, rest: &[u8]) -> Vec<u8> {
-        [&[self.of(database)], rest].concat()
+        // Each command builds one, and `concat` is slower.
+        let mut key = Vec::with_capacity(1 + rest.len());
+        key.push(self.of(database));
+        key.extend_from_slice(rest);
+        key
     }
 }
 

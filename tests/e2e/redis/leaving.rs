@@ -53,6 +53,7 @@ fn a_follower_that_has_stood_still_runs_nothing_for_closed_connections() {
     assert_eq!(closed.map(reply_on), ["", ""]);
     assert_eq!([staying.receive().unwrap(), staying.ask("GET old")], ["1", "nil"]);
     assert_eq!(get(&address, "/kv/old").unwrap().0, 404);
+    cluster.node(follower).wait_for_log("this process has stood still");
 
     until(|| reply_on(send_and_close(&address, SET)), |reply| reply == "+OK\r\n");
     until(|| reply_on(send_and_close(&address, PUT)), |reply| reply.starts_with("HTTP/1.1 20"));

@@ -58,9 +58,8 @@ impl Server {
         let obstacle = obstacle.filter(|_| self.can_repeat(command));
         if obstacle.is_none() && !self.may_repeat_message(mark) {
             if self.db.has_changed_since(mark) {
-                // A job of a stream changes little, but its worker should not lose its connection for that.
-                let job_bytes = if command.is(BLOCKING) { response.held_bytes() } else { 0 };
-                self.clients.note_write(self.sender, self.db.changed_bytes_since(mark) + job_bytes);
+                let changed_bytes = self.db.changed_bytes_since(mark) + job_bytes(command, &response);
+                self.clients.note_write(self.sender, changed_bytes);
             }
             self.activity.keep_trail();
             self.sign_large_deletion(command, mark);
@@ -128,4 +127,14 @@ impl Server {
     pub(crate) fn lifted_obstacle(&self) -> Option<Obstacle> {
         self.postponed.obstacles().find(|obstacle| !self.is_in_force(*obstacle))
     }
+}
+
+/// How much of a write's reply may be a job. To take one from a stream, or with a script, changes little, and its worker should outlast a
+/// crash all the same.
+fn job_bytes(command: &Command, response: &Response) -> usize {
+    const MAX_OF_ANY_WRITE: usize = 4 << 10;
+
+    let reply_bytes = response.held_bytes();
+    let is_job = command.is(BLOCKING) || (reply_bytes <= MAX_OF_ANY_WRITE && command.name != "exec");
+    if is_job { reply_bytes } else { 0 }
 }

@@ -5,12 +5,23 @@
 
 use std::time::Duration;
 
-use crate::closures::Reason;
-
 /// No machine vanishes and starts again within this time.
 const MIN_REBOOT: Duration = Duration::from_secs(2);
 /// A busy node that stays with the majority may learn of its leader this late, however short the election timeout is.
 const MIN_ABSENCE: Duration = Duration::from_millis(500);
+/// A client that has waited for less, and closes its connection, has hardly timed out.
+const MIN_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// Why a client may have left.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Doubt {
+    /// It has closed the connection, as a script does that pipes its commands into `nc`. The wait for an executor was brief.
+    ClosedAtOnce,
+    /// The same after a longer wait.
+    Closed,
+    /// Its node would not have noticed.
+    NodeWasAbsent,
+}
 
 /// What a node knows about the client of one connection.
 #[derive(Clone, Copy, Debug, Default)]
@@ -18,6 +29,7 @@ pub struct Presence {
     last_input: Duration,
     /// No earlier absence matters.
     attached_at: Duration,
+    waits_since: Duration,
     has_ended: bool,
 }
 
@@ -37,15 +49,21 @@ impl Presence {
         self.attached_at = now;
     }
 
+    /// Notes that the connection begins to wait for an executor.
+    pub const fn note_waiting(&mut self, now: Duration) {
+        self.waits_since = now;
+    }
+
     /// Why the client may have left, given the end of its node's last absence.
     #[must_use]
-    pub fn doubt(&self, absent_until: Option<Duration>) -> Option<Reason> {
-        if self.has_ended {
-            return Some(Reason::ABANDONED);
+    pub fn doubt(&self, now: Duration, absent_until: Option<Duration>) -> Option<Doubt> {
+        let seen_at = self.last_input.max(self.attached_at);
+        if absent_until.is_some_and(|until| seen_at <= until) {
+            return Some(Doubt::NodeWasAbsent);
         }
 
-        let seen_at = self.last_input.max(self.attached_at);
-        absent_until.is_some_and(|until| seen_at <= until).then_some(Reason::ABSENT)
+        let has_waited = now >= self.waits_since + MIN_TIMEOUT;
+        self.has_ended.then_some(if has_waited { Doubt::Closed } else { Doubt::ClosedAtOnce })
     }
 
     /// Whether a reset comes from the client's program. Some libraries close a connection in that way, which overtakes the acknowledgement
@@ -134,8 +152,8 @@ mod tests {
             let mut presence = Presence::default();
             note(&mut presence, at(5));
 
-            let doubts = [None, Some(at(4)), Some(at(6))].map(|absent_until| presence.doubt(absent_until));
-            assert_eq!(doubts, [None, None, Some(Reason::ABSENT)]);
+            let doubts = [None, Some(at(4)), Some(at(6))].map(|absent_until| presence.doubt(at(7), absent_until));
+            assert_eq!(doubts, [None, None, Some(Doubt::NodeWasAbsent)]);
         }
     }
 

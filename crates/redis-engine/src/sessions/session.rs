@@ -5,24 +5,13 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 
 use bytes::BytesMut;
-use redis_resp::{Limits, RequestDecoder};
 use redis_state::Progress;
 
 use super::exchange::{Checkpoint, Farewell, Notice, Point, Saved, SessionId, Ticket};
 use crate::closures::Reason;
-use crate::command::{LOCAL, NO_AUTH, READ, SUBSCRIBER};
-use crate::commands;
-use crate::environment::Mode;
-use crate::server::Command;
 
 /// A session may keep so much input whatever the others keep.
 const OWN_INPUT_BYTES: usize = 4 << 10;
-const SHORT_REQUEST: Limits = Limits {
-    arguments: OWN_INPUT_BYTES,
-    argument_bytes: OWN_INPUT_BYTES,
-    request_bytes: usize::MAX,
-    is_authenticated: true,
-};
 /// An idle session keeps a buffer of up to this size, which saves an allocation for each short request.
 const IDLE_BUFFER_BYTES: usize = 128;
 /// A request that has seen so many executors fail may be the cause.
@@ -88,44 +77,29 @@ impl Session {
         let Self { id, received_bytes, heard, doubt, .. } = *self;
         let ticket = Ticket { id, generation, saved: self.saved.clone(), received_bytes, heard, doubt };
 
-        (Box::new(ticket), self.kept_input())
-    }
-
-    fn kept_input(&self) -> BytesMut {
         let (front, back) = self.input.as_slices();
         let mut input = BytesMut::from(front);
         input.extend_from_slice(back);
-        input
+
+        (Box::new(ticket), input)
     }
 
-    /// Checks that the unanswered input may go to another executor. `doubt` is that of [`Presence::doubt`](super::Presence::doubt).
+    /// Checks that it has all the input that the next executor needs.
     ///
     /// # Errors
-    /// Why the connection must be closed instead.
-    pub fn check_resending(&self, doubt: Option<Reason>) -> Result<(), Reason> {
-        if self.input.len() < self.needed_bytes() {
-            return Err(Reason::LOST_REQUEST);
-        }
-
-        let is_idle = self.received_bytes == self.saved.answered_bytes;
-        doubt.filter(|_| !is_idle && !self.only_reads()).map_or(Ok(()), Err)
+    /// If memory was short.
+    pub fn check_input(&self) -> Result<(), Reason> {
+        if self.input.len() < self.needed_bytes() { Err(Reason::LOST_REQUEST) } else { Ok(()) }
     }
 
-    /// A long pipeline may go on in the socket, so it counts as a write.
-    fn only_reads(&self) -> bool {
-        if self.input.len() >= OWN_INPUT_BYTES {
-            return false;
-        }
+    /// That input; `None` if all requests are answered.
+    pub(crate) fn unanswered(&self) -> Option<&VecDeque<u8>> {
+        (self.received_bytes > self.saved.answered_bytes).then_some(&self.input)
+    }
 
-        let mut input = self.kept_input();
-        let mut decoder = RequestDecoder::default();
-        while !input.is_empty() {
-            let Ok(Some(request)) = decoder.decode(&mut input, &SHORT_REQUEST) else { return false };
-            if !commands::table(Mode::Combined).find(&request).is_ok_and(changes_nothing) {
-                return false;
-            }
-        }
-        true
+    /// Whether an executor may have run some of it.
+    pub(crate) const fn may_have_run(&self) -> bool {
+        self.doubt.is_some()
     }
 
     /// Keeps new input, before it is passed on.
@@ -177,7 +151,7 @@ impl Session {
         } else if self.repetitions > MAX_REPETITIONS {
             Err(Reason::REPEATED_FAILURE)
         } else {
-            self.check_resending(None)
+            self.check_input()
         }
     }
 
@@ -205,11 +179,6 @@ impl Session {
             self.input.shrink_to_fit();
         }
     }
-}
-
-fn changes_nothing(command: &Command) -> bool {
-    let is_about_the_connection = command.is(LOCAL) || command.is(NO_AUTH) || command.is(SUBSCRIBER);
-    command.is(READ) || is_about_the_connection || matches!(command.name, "info" | "role" | "watch")
 }
 
 impl Drop for Session {

@@ -1,6 +1,6 @@
 //! A command belongs to its client, and ends with it.
 
-use redis_engine::{ClientEvent, Event, Presence};
+use redis_engine::{ClientEvent, Doubt, Event, Presence};
 
 use crate::session_rig::{PATIENCE, Rig};
 use crate::support::lines;
@@ -51,8 +51,28 @@ fn only_reads_are_resent_for_a_client_that_may_have_left() {
         rig.send(0, unanswered.as_bytes());
 
         let session = &rig.connections[0].session;
-        assert_eq!(session.check_resending(presence.doubt(None)).is_ok(), is_resent, "{unanswered:.30}");
+        assert_eq!(session.check_resending(presence.doubt(PATIENCE, None)).is_ok(), is_resent, "{unanswered:.30}");
         assert_eq!(session.check_resending(None), Ok(()));
+    }
+}
+
+/// As with `echo SET k v | nc`.
+#[test]
+fn a_brief_planned_change_drops_no_write_of_a_closed_connection() {
+    for (is_planned, request, is_sent) in
+        [(true, "SET k v", true), (true, "BRPOP q 0", false), (false, "SET k v", false)]
+    {
+        let mut rig = Rig::with_connections(1);
+        rig.ask(0, "PING");
+        let settled = rig.executor.settled();
+        if is_planned {
+            rig.hand_over();
+        }
+
+        let session = &mut rig.connections[0].session;
+        session.note_input(&lines(request));
+        session.detach(settled).unwrap();
+        assert_eq!(session.check_resending(Some(Doubt::ClosedAtOnce)).is_ok(), is_sent, "{request}");
     }
 }
 

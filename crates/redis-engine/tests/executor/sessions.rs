@@ -134,6 +134,18 @@ fn the_log_holds_the_replies_of_writes_and_no_long_reads() {
     }
 }
 
+/// The workers of BullMQ take their jobs in this way.
+#[test]
+fn a_job_that_a_script_has_taken_outlasts_a_crash() {
+    let data = "v".repeat(2_000);
+    let mut rig = Rig::with_connections(1);
+    rig.ask(0, &format!("HSET job data {data}; RPUSH wait job"));
+
+    rig.ask_in_vain(0, "EVAL \"return redis.call('HGETALL', redis.call('RPOPLPUSH','wait','active'))\" 0");
+    rig.crash();
+    assert!(rig.resume(0).ends_with(&data));
+}
+
 #[test]
 fn a_leader_that_has_skipped_batches_does_not_guess() {
     let mut rig = Rig::with_connections(2);

@@ -28,6 +28,7 @@ use crate::server::handshake_rules::Serves;
 
 /// The pause after the system denied a connection.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
+const DROPPED_INPUT: &str = "this process has stood still; dropped the input of connections that were closed meanwhile";
 
 /// The thread that accepts connections. Dropping it closes its sockets.
 pub(crate) struct Acceptor {
@@ -67,6 +68,8 @@ impl Acceptor {
         let thread = std::thread::Builder::new().name("raft-accept".to_owned()).spawn(body)?;
         let runtime = has_started.recv().map_err(io::Error::other)??;
         let limits = ConnectionLimits::of_this_process(config.limits.max_clients);
+        let of_pulse = logger.clone();
+        let pulse = Pulse::start(&runtime, move || of_pulse.warn(Subject::Node, DROPPED_INPUT.to_owned()));
         let shared = Shared {
             router,
             logger,
@@ -74,7 +77,7 @@ impl Acceptor {
             handshake_timeout: config.limits.handshake_timeout,
             max_handshakes: limits.handshakes,
             permits: Arc::default(),
-            pulse: Pulse::start(&runtime),
+            pulse,
             entry: OnceLock::new(),
         };
         Ok(Self { closing, shared: Arc::new(shared), runtime, thread: Some(thread) })

@@ -181,7 +181,7 @@ impl Redis {
         let is_detached =
             connection.way.node.is_none() || (self.random.chance(500) && self.detach(world, &mut connection.way));
         if is_detached {
-            self.leave_behind(world, connection.way, connection.calls.iter().any(Call::is_write));
+            self.leave_behind(world, connection.way, &connection.calls);
         } else {
             self.close(world, connection.way);
         }

@@ -21,6 +21,7 @@ pub(super) struct Way {
     pub(super) session: Option<Session>,
     pub(super) presence: Presence,
     pub(super) is_half_closed: bool,
+    pub(super) detached_at: Time,
     pub(super) settled: Option<Progress>,
     /// From the present executor.
     pub(super) received_bytes: u64,
@@ -62,6 +63,7 @@ impl Redis {
             session,
             presence: Presence::default(),
             is_half_closed: false,
+            detached_at: 0,
             settled: None,
             received_bytes: 0,
             arrives_at: 0,
@@ -101,6 +103,8 @@ impl Redis {
         if can_go_on {
             way.send(world, self.random.below(SECONDS / 4), ClientEvent::Lost);
             way.node = None;
+            way.detached_at = world.now;
+            way.presence.note_waiting(Duration::from_nanos(world.now));
             world.schedule_redis(world.now + self.delay(), RedisEvent::Resume { connection: way.id });
         }
         can_go_on

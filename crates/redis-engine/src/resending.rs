@@ -1,0 +1,75 @@
+//! What a node may send to a new executor for a client that may have left.
+
+use std::collections::VecDeque;
+
+use bytes::BytesMut;
+use redis_resp::{Limits, RequestDecoder};
+
+use crate::closures::Reason;
+use crate::command::{BLOCKING, LOCAL, NO_AUTH, READ, SUBSCRIBER, WRITE};
+use crate::commands;
+use crate::environment::Mode;
+use crate::server::Command;
+use crate::sessions::{Doubt, Session};
+
+/// So much of the input is decoded. No read from a socket is limited to less.
+const INSPECTED_BYTES: usize = 4 << 10;
+const SHORT_REQUEST: Limits = Limits {
+    arguments: INSPECTED_BYTES,
+    argument_bytes: INSPECTED_BYTES,
+    request_bytes: usize::MAX,
+    is_authenticated: true,
+};
+
+impl Session {
+    /// Checks that the unanswered input may go to another executor.
+    ///
+    /// # Errors
+    /// Why the connection must be closed instead.
+    pub fn check_resending(&self, doubt: Option<Doubt>) -> Result<(), Reason> {
+        self.check_input()?;
+        let Some((doubt, input)) = doubt.zip(self.unanswered()) else { return Ok(()) };
+
+        match (Stake::of_input(input), doubt) {
+            (Stake::Nothing, _) => Ok(()),
+            (Stake::Write, Doubt::ClosedAtOnce) if !self.may_have_run() => Ok(()),
+            (_, Doubt::ClosedAtOnce | Doubt::Closed) => Err(Reason::ABANDONED),
+            (_, Doubt::NodeWasAbsent) => Err(Reason::ABSENT),
+        }
+    }
+}
+
+/// What commands may do if they run without their client.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Stake {
+    Nothing,
+    Write,
+    Job,
+}
+
+impl Stake {
+    fn of_input(input: &VecDeque<u8>) -> Self {
+        let mut input = BytesMut::from_iter(input.iter().take(INSPECTED_BYTES));
+        let mut decoder = RequestDecoder::default();
+
+        // A long pipeline may go on in the socket.
+        let mut stake = if input.len() < INSPECTED_BYTES { Self::Nothing } else { Self::Write };
+        while !input.is_empty() {
+            let Ok(Some(request)) = decoder.decode(&mut input, &SHORT_REQUEST) else { return stake.max(Self::Write) };
+            let command = commands::table(Mode::Combined).find(&request);
+            stake = stake.max(command.map_or(Self::Write, Self::of));
+        }
+        stake
+    }
+
+    fn of(command: &Command) -> Self {
+        let is_about_the_connection = command.is(LOCAL) || command.is(NO_AUTH) || command.is(SUBSCRIBER);
+        if command.is(READ) || is_about_the_connection || matches!(command.name, "info" | "role" | "watch") {
+            Self::Nothing
+        } else if command.is(BLOCKING | WRITE) {
+            Self::Job
+        } else {
+            Self::Write
+        }
+    }
+}
