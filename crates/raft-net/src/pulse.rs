@@ -1,4 +1,4 @@
-//! Notices that this process has stood still: it was stopped, frozen or swapped out.
+//! Notices that this process was paused: it was stopped, frozen or swapped out.
 //!
 //! The kernel takes input meanwhile. Its client may have timed out, closed the connection and gone on at another server, and the old
 //! request would then overtake its later ones.
@@ -9,14 +9,14 @@ use std::time::{Duration, Instant};
 
 const BEAT_INTERVAL_MS: u64 = 100;
 /// A shorter gap between two beats happens on any busy machine, and few clients time out within it.
-const MIN_STANDSTILL_MS: u64 = 500;
+const MIN_PAUSE_MS: u64 = 500;
 
-/// When a process has last run, and when it has last woken from a standstill.
+/// When a process has last run, and when it has last woken from a pause.
 #[derive(Debug)]
 pub struct Pulse {
     start: Instant,
     last_beat_ms: AtomicU64,
-    /// Zero before the first standstill.
+    /// Zero before the first pause.
     woke_ms: AtomicU64,
     /// Since that was last reported.
     has_dropped: AtomicBool,
@@ -50,7 +50,7 @@ impl Pulse {
         let now_ms = now.duration_since(self.start).as_millis() as u64;
         let gap_ms = now_ms.saturating_sub(self.last_beat_ms.load(Ordering::Acquire));
 
-        if gap_ms >= MIN_STANDSTILL_MS {
+        if gap_ms >= MIN_PAUSE_MS {
             self.woke_ms.fetch_max(now_ms, Ordering::AcqRel);
         }
         // Threads that wrote with each read would compete for this memory.
@@ -61,15 +61,15 @@ impl Pulse {
     }
 }
 
-/// Which standstills one connection has outlasted.
+/// Which pauses one connection has outlasted.
 #[derive(Debug)]
-pub(crate) struct Standstills {
+pub(crate) struct Pauses {
     pulse: Arc<Pulse>,
     /// So the kernel is asked only once after each.
     outlasted_ms: AtomicU64,
 }
 
-impl Standstills {
+impl Pauses {
     pub(crate) const fn new(pulse: Arc<Pulse>) -> Self {
         Self { pulse, outlasted_ms: AtomicU64::new(0) }
     }
@@ -79,7 +79,7 @@ impl Standstills {
         Some(now.duration_since(self.pulse.start + Duration::from_millis(woke_ms)))
     }
 
-    /// Whether input has lain through a standstill, in a connection that is closed now. `age` tells when the last of it has arrived.
+    /// Whether input has waited through a pause, in a connection that is closed now. `age` tells when the last of it has arrived.
     pub(crate) fn is_abandoned(
         &self,
         now: Instant,
@@ -92,9 +92,9 @@ impl Standstills {
         }
 
         // Where the system does not tell, only input that is read at once can be that old.
-        let age = age().unwrap_or(Duration::from_millis(MIN_STANDSTILL_MS));
-        let has_lain = self.time_since_last(now).is_some_and(|awake| awake < age);
-        if has_lain && is_closed() {
+        let age = age().unwrap_or(Duration::from_millis(MIN_PAUSE_MS));
+        let has_waited = self.time_since_last(now).is_some_and(|awake| awake < age);
+        if has_waited && is_closed() {
             self.pulse.has_dropped.store(true, Ordering::Relaxed);
             return true;
         }
@@ -114,17 +114,17 @@ mod tests {
             ("the reader wakes first", &[100][..], true, 500, true),
             ("the timer wakes first", &[100, 900], true, 500, true),
             ("its client still waits", &[100, 900], false, 500, false),
-            ("a half-close after the standstill", &[100, 900], true, 10, false),
+            ("a half-close after the pause", &[100, 900], true, 10, false),
             ("a half-close behind a long pipeline", &[300, 600, 900], true, 900, false),
         ] {
             let start = Instant::now();
             let at = |time_ms| start + Duration::from_millis(time_ms);
-            let standstills = Standstills::new(Arc::new(Pulse::since(start)));
+            let pauses = Pauses::new(Arc::new(Pulse::since(start)));
             for time_ms in beats_ms {
-                standstills.pulse.beat(at(*time_ms));
+                pauses.pulse.beat(at(*time_ms));
             }
 
-            let read = || standstills.is_abandoned(at(1_000), || is_closed, || Some(Duration::from_millis(age_ms)));
+            let read = || pauses.is_abandoned(at(1_000), || is_closed, || Some(Duration::from_millis(age_ms)));
             assert_eq!([read(), read()], [is_abandoned; 2], "{what}");
         }
     }

@@ -14,7 +14,7 @@ use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, ReadBuf, ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
 
-use crate::pulse::{Pulse, Standstills};
+use crate::pulse::{Pauses, Pulse};
 use crate::{platform, progress, socket};
 
 /// Encrypts the connections that a [`Dialer`](crate::Dialer) opens. The crate `raft-tls` implements it.
@@ -66,19 +66,19 @@ impl Stream {
         Self::over(tcp, None)
     }
 
-    /// The same for a server. If the process stands still and the other side closes the connection meanwhile, its input is dropped, and
+    /// The same for a server. If the process is paused and the other side closes the connection meanwhile, its input is dropped, and
     /// reading fails.
     ///
     /// # Errors
     /// If the connection is closed.
     #[doc(hidden)]
     pub fn accepted(tcp: TcpStream, pulse: Arc<Pulse>) -> io::Result<Self> {
-        Self::over(tcp, Some(Standstills::new(pulse)))
+        Self::over(tcp, Some(Pauses::new(pulse)))
     }
 
-    fn over(tcp: TcpStream, standstills: Option<Standstills>) -> io::Result<Self> {
+    fn over(tcp: TcpStream, pauses: Option<Pauses>) -> io::Result<Self> {
         socket::set_options(&tcp)?;
-        let tcp = SharedTcp(Arc::new(Tcp { stream: Mutex::new(tcp), written_bytes: AtomicU64::new(0), standstills }));
+        let tcp = SharedTcp(Arc::new(Tcp { stream: Mutex::new(tcp), written_bytes: AtomicU64::new(0), pauses }));
         Ok(Self::new(tcp.clone(), Socket(Some(tcp))))
     }
 
@@ -270,11 +270,11 @@ impl Socket {
         WeakSocket(self.0.as_ref().map(|tcp| Arc::downgrade(&tcp.0)).unwrap_or_default())
     }
 
-    /// Returns for how long the process has run since it last stood still, if this socket was [accepted](Stream::accepted).
+    /// Returns for how long the process has run since it was last paused, if this socket was [accepted](Stream::accepted).
     #[doc(hidden)]
     #[must_use]
-    pub fn time_since_standstill(&self) -> Option<Duration> {
-        self.0.as_ref()?.0.standstills.as_ref()?.time_since_last(Instant::now())
+    pub fn time_since_pause(&self) -> Option<Duration> {
+        self.0.as_ref()?.0.pauses.as_ref()?.time_since_last(Instant::now())
     }
 
     /// Returns whether the other side has closed its half of the connection or is gone, without reading from it.
@@ -332,7 +332,7 @@ struct Tcp {
     /// The lock is held only for system calls that do not block.
     stream: Mutex<TcpStream>,
     written_bytes: AtomicU64,
-    standstills: Option<Standstills>,
+    pauses: Option<Pauses>,
 }
 
 impl SharedTcp {
@@ -355,15 +355,11 @@ impl AsyncRead for SharedTcp {
         ready!(Pin::new(&mut *tcp).poll_read(cx, buffer))?;
 
         if buffer.filled().len() > filled_before
-            && let Some(standstills) = &self.0.standstills
-            && standstills.is_abandoned(
-                Instant::now(),
-                || platform::has_peer_closed(&tcp),
-                || platform::input_age(&tcp),
-            )
+            && let Some(pauses) = &self.0.pauses
+            && pauses.is_abandoned(Instant::now(), || platform::has_peer_closed(&tcp), || platform::input_age(&tcp))
         {
             buffer.set_filled(filled_before);
-            let cause = "the connection was closed while this process stood still";
+            let cause = "the connection was closed while this process was paused";
             return Poll::Ready(Err(io::Error::new(io::ErrorKind::ConnectionAborted, cause)));
         }
         Poll::Ready(Ok(()))

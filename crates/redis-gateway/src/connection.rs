@@ -17,7 +17,7 @@ use crate::closed::{Closed, NO_NEXT_LEADER};
 use crate::node::{Caller, ClientGuard};
 use crate::upstream::{Event, Mailbox, Opening, Outlet, Switch};
 
-/// A link that was lost during a standstill is given up within this time after it.
+/// A link that was lost during a pause is given up within this time after it.
 const JUST_WOKEN: Duration = Duration::from_secs(1);
 const NOT_EXECUTED: &[u8] = b"-LOADING raftd had no leader, and runs no late write for a connection that is closed\r\n";
 
@@ -150,8 +150,8 @@ impl Connections {
         connection.session.get_mut().detach(former.settled())?;
         connection.presence.get_mut().note_waiting(detached_at);
 
-        // A follower that has stood still may never have missed its leader, and only lose its link.
-        let awake = connection.socket.time_since_standstill().filter(|awake| *awake < JUST_WOKEN);
+        // A follower that was paused may never have missed its leader, and only lose its link.
+        let awake = connection.socket.time_since_pause().filter(|awake| *awake < JUST_WOKEN);
         let woke_at = awake.map(|awake| detached_at.saturating_sub(awake));
 
         // A link stays open for as long as anybody could send on it.

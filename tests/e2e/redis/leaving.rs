@@ -1,4 +1,4 @@
-//! Clients that give up while a node stands still. What they leave behind must not run.
+//! Clients that give up while a node is paused. What they leave behind must not run.
 
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpStream};
@@ -34,7 +34,7 @@ fn wait_for_abandoned(address: &str, count: f64) {
 }
 
 #[test]
-fn a_follower_that_has_stood_still_runs_nothing_for_closed_connections() {
+fn a_follower_that_was_paused_runs_nothing_for_closed_connections() {
     let mut cluster = Cluster::start_with(3, &STEADY);
     let (leader, follower) = roles(&cluster);
     let address = cluster.address(follower);
@@ -53,14 +53,14 @@ fn a_follower_that_has_stood_still_runs_nothing_for_closed_connections() {
     assert_eq!(closed.map(reply_on), ["", ""]);
     assert_eq!([staying.receive().unwrap(), staying.ask("GET old")], ["1", "nil"]);
     assert_eq!(get(&address, "/kv/old").unwrap().0, 404);
-    cluster.node(follower).wait_for_log("this process has stood still");
+    cluster.node(follower).wait_for_log("this process was paused");
 
     until(|| reply_on(send_and_close(&address, SET)), |reply| reply == "+OK\r\n");
     until(|| reply_on(send_and_close(&address, PUT)), |reply| reply.starts_with("HTTP/1.1 20"));
 }
 
 #[test]
-fn no_job_goes_to_a_worker_that_may_have_left_while_the_leader_stood_still() {
+fn no_job_goes_to_a_worker_that_may_have_left_while_the_leader_was_paused() {
     let mut cluster = Cluster::start_with(3, &STEADY);
     let (leader, follower) = roles(&cluster);
     let [mut idle, mut reader, mut unheard] = [(); 3].map(|()| Redis::ready(&cluster.address(leader)));

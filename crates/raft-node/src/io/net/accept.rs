@@ -28,7 +28,7 @@ use crate::server::handshake_rules::Serves;
 
 /// The pause after the system denied a connection.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
-const DROPPED_INPUT: &str = "this process has stood still; dropped the input of connections that were closed meanwhile";
+const DROPPED_INPUT: &str = "this process was paused; dropped the input of connections that were closed meanwhile";
 
 /// The thread that accepts connections. Dropping it closes its sockets.
 pub(crate) struct Acceptor {
