@@ -174,9 +174,10 @@ fn these_changes_keep_the_data() {
         ($(($old:expr, $new:expr),)*) => { assert_eq!(upgraded(($($old,)*), ""), Some((($($new,)*), false))) };
     }
 
+    // Alone, since a neighbour that keeps the old name would hide a false warning.
+    keeps!((USER, Aliased { id: 300, email: Some(1) }),);
     keeps!(
         (USER, Extended { visits: 0, mail: Some(1), id: 300 }),
-        (USER, Aliased { id: 300, email: Some(1) }),
         (Tagged::Record(USER), Tagged::Record(Aliased { id: 300, email: Some(1) })),
         (USER, Retired { id: 300, mail: Some(1), email: None }),
         (User { mail: None, ..USER }, Removed { id: 300 }),
