@@ -140,6 +140,9 @@ describe('the page', NEEDS_BROWSER, () => {
     const player = await Reader.open(t, browser, pathToFileURL(file).href, { offline: true });
     const replayed = await player.readAll();
     const expected = live.map((sentence) => sentence.replace(' to "><b>secret', ''));
+    // Only a replay also stops at its end. If going offline has outdated the last sentence, a summary stands there.
+    const summary = 'No leader is in sight. There are no events from n1, n2 and n3.';
+    if (replayed.at(-1) === summary && !expected.includes(summary)) expected.push(summary);
     assert.deepEqual(replayed, expected);
     assert.equal(await player.page.locator('main img, #write:visible').count(), 0);
 
