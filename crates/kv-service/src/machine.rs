@@ -5,7 +5,7 @@ mod describe;
 mod restoring;
 
 use bytes::Bytes;
-use kv_store::protocol::{is_renewal, session_of_write};
+use kv_store::protocol::{Intent, session_of_write, subjects};
 use kv_store::{FEATURE_LEVEL, KvStore, Limits, SnapshotCursor, Stamp};
 use raft_core::{ClusterTime, LogIndex};
 use raft_node::driver::{Class, Label};
@@ -182,7 +182,11 @@ impl StateMachine for KvMachine {
 
     fn label(command: &Bytes) -> Label {
         if let Some(session) = session_of_write(command) {
-            let class = if is_renewal(command) { Class::Urgent } else { Class::Ordinary };
+            let class = match Intent::of_entry(command) {
+                Intent::Renew => Class::Urgent,
+                Intent::Release => Class::Release,
+                Intent::Change => Class::Ordinary,
+            };
             return Label { session: session.client.0, sequence: Some(session.sequence), class };
         }
 
@@ -190,6 +194,10 @@ impl StateMachine for KvMachine {
         // comes from an operator or from the cluster itself.
         let is_of_redis_clients = matches!(redis_state::Entry::decode(command), Some(redis_state::Entry::Part(_)));
         Label { class: if is_of_redis_clients { Class::Accepted } else { Class::Urgent }, ..Label::default() }
+    }
+
+    fn subjects(command: &Bytes) -> Vec<u64> {
+        subjects(command)
     }
 
     fn describe_command(command: &Bytes) -> raft_view::Command {

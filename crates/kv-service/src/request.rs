@@ -10,6 +10,7 @@ use kv_store::protocol::{AnnexListing, AnyRead, ApiCall, BackupLabel, LogRequest
 use kv_store::{ReadOptions, Revision};
 use raft_core::{ClusterTime, Instant};
 use raft_node::ConnectionId;
+use raft_node::driver::ClientName;
 
 use crate::audit::Audit;
 use crate::latencies::{CallKind, Receipt};
@@ -84,9 +85,10 @@ impl ClientRequest {
         }
     }
 
-    /// Distinguishes the clients of a gateway, which share its session.
-    pub(crate) fn origin_number(&self) -> u64 {
-        self.origin.map_or(0, |origin| BuildHasherDefault::<DefaultHasher>::new().hash_one(origin))
+    /// The client that has sent it, which for a gateway is not the connection's other end.
+    pub(crate) fn client(&self) -> ClientName {
+        let origin = self.origin.map_or(0, |origin| BuildHasherDefault::<DefaultHasher>::new().hash_one(origin));
+        ClientName { connection: self.id.connection.0, origin }
     }
 
     /// Whether this is a write that has used up much of its attempt, and whose client has time for a longer one. Clients up to

@@ -18,6 +18,7 @@ use kv_store::protocol::{ApiCall, Profile, disguise};
 use kv_store::{NodeMemory, NodeStatistics, Policy};
 use raft_core::Instant;
 use raft_net::{Frame, FrameKind};
+use raft_node::driver::ClientName;
 use raft_node::{Answer, Caller, ConnectionId, Failure, Replies, Service};
 
 use crate::audit::{Audit, AuditLog};
@@ -67,6 +68,8 @@ pub struct ClientService {
     observers: Vec<AssertUnwindSafe<Box<dyn Observer>>>,
     /// Present once it is shared.
     redis_lease: Option<Arc<RedisLease>>,
+    /// The connections of gateways that have ended in this iteration.
+    ended_relays: Vec<ConnectionId>,
     backups: u64,
     archivers: Archivers,
     /// What is sent with the status; `None` in a node that is not monitored.
@@ -98,6 +101,7 @@ impl ClientService {
             slow_log: SlowLog::default(),
             observers: Vec::new(),
             redis_lease: None,
+            ended_relays: Vec::new(),
             backups: 0,
             archivers: Archivers::default(),
             statistics: None,
@@ -334,6 +338,11 @@ impl Service<KvMachine> for ClientService {
     }
 
     fn handle_left(&mut self, connection: ConnectionId, replies: &mut Replies) {
+        // Any other client may have closed only its half, and still expect its writes to be done.
+        if self.users.callers.is_relayed(connection) {
+            self.ended_relays.push(connection);
+        }
+
         if let Some(caller) = self.users.callers.remove(connection) {
             self.slow_log.end_connection(connection, caller);
         }
@@ -369,6 +378,10 @@ impl Service<KvMachine> for ClientService {
         has_requested |= self.users.advance(&mut self.latencies, &mut context);
         has_requested |= self.catch_up.advance(now, context.node);
         has_requested |= self.advance_transfers(&mut context);
+        for connection in self.ended_relays.drain(..) {
+            context.node.withdraw(ClientName { connection: connection.0, origin: 0 }, None);
+            has_requested = true;
+        }
         let (entries, has_ordered) = self.orders.advance(now, context.node);
         has_requested |= has_ordered;
         for entry in entries.into_iter().chain(self.users.due_initialization(&mut context)) {

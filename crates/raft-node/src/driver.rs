@@ -5,7 +5,7 @@ pub use crate::disk::data_dir::{DataDir, LogPlace};
 pub use crate::disk::jobs::{MachineDone, MachineJob};
 pub use crate::machine::label::{Class, Label};
 pub use crate::machine::typed::format::typed_command_words;
-pub use crate::replica::{Completion, PeerEvent, Request, Settings};
+pub use crate::replica::{ClientName, Completion, PeerEvent, Request, Settings};
 pub use crate::server::Server;
 pub use crate::server::event::{ClientEvent, Event};
 pub use crate::server::handshake_rules::SharedView;

@@ -5,8 +5,6 @@
 
 use std::fmt;
 
-use raft_node::testing::guards::Guard;
-
 macro_rules! counts {
     ($($name:ident => $text:literal,)*) => {
         /// Something that is counted.
@@ -265,13 +263,11 @@ const OPTIONAL: &[Count] = &[Count::ProtocolViolated, Count::TooHard, Count::Siz
 #[derive(Clone, Debug)]
 pub(crate) struct Coverage {
     counts: [u64; ALL.len()],
-    /// By guard. One that stays 0 may have lost its cause, and must then lose its excuse too.
-    known_alarms: [u64; Guard::ALL.len()],
 }
 
 impl Default for Coverage {
     fn default() -> Self {
-        Self { counts: [0; ALL.len()], known_alarms: [0; Guard::ALL.len()] }
+        Self { counts: [0; ALL.len()] }
     }
 }
 
@@ -290,17 +286,8 @@ impl Coverage {
         self.counts.get(what as usize).copied().unwrap_or_default()
     }
 
-    pub(crate) fn count_known_alarm(&mut self, guard: Guard) {
-        if let Some(count) = self.known_alarms.get_mut(guard as usize) {
-            *count += 1;
-        }
-    }
-
     pub(crate) fn merge(&mut self, other: &Self) {
-        let counts = self.counts.iter_mut().zip(other.counts);
-        let known_alarms = self.known_alarms.iter_mut().zip(other.known_alarms);
-
-        for (count, more) in counts.chain(known_alarms) {
+        for (count, more) in self.counts.iter_mut().zip(other.counts) {
             *count += more;
         }
     }
@@ -308,14 +295,7 @@ impl Coverage {
     /// What is required and never happened.
     pub(crate) fn missing(&self) -> Vec<&'static str> {
         let required = ALL.iter().zip(self.counts).filter(|((what, _), _)| !OPTIONAL.contains(what));
-        let required = required.map(|((_, text), count)| (*text, count)).chain(self.known_causes());
-
-        required.filter(|(_, count)| *count == 0).map(|(text, _)| text).collect()
-    }
-
-    fn known_causes(&self) -> impl Iterator<Item = (&'static str, u64)> {
-        let all = Guard::ALL.iter().zip(self.known_alarms);
-        all.filter_map(|(guard, count)| Some((guard.known_alarm()?.cause, count)))
+        required.filter(|(_, count)| *count == 0).map(|((_, text), _)| *text).collect()
     }
 }
 
@@ -323,9 +303,6 @@ impl fmt::Display for Coverage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for ((_, text), count) in ALL.iter().zip(self.counts) {
             writeln!(f, "{count:>12}  {text}")?;
-        }
-        for (cause, count) in self.known_causes() {
-            writeln!(f, "{count:>12}  known false alarms: {cause}")?;
         }
         Ok(())
     }

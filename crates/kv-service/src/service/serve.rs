@@ -76,7 +76,11 @@ impl ClientService {
                 let filter = Filter { keys, previous, format };
                 self.watches.start(request, filter, from, rights, &self.users.callers, context)?;
             }
-            ApiCall::Unwatch(number) => self.watches.end(&request, number, context),
+            // A gateway also ends a write in this way, when its client has stopped waiting.
+            ApiCall::Unwatch(number) => {
+                context.node.withdraw(request.client(), Some(number));
+                self.watches.end(&request, number, context);
+            }
             ApiCall::Progress => self.watches.request_progress(id),
             ApiCall::Inquiry(inquiry) => {
                 let payload = self.findings(inquiry, &request, context).to_payload();
@@ -162,8 +166,9 @@ impl ClientService {
         }
 
         let deadline = request.deadline;
-        let origin = request.origin_number();
-        context.node.propose_for(Waiting::Client(request), origin, entry, deadline);
+        let client = request.client();
+        let number = request.id.number;
+        context.node.propose_for(Waiting::Client(request), client, number, entry, deadline);
         Ok(())
     }
 

@@ -50,7 +50,7 @@ pub use self::envelope::{AnyEnvelope, ENVELOPE_VERSION, EnvelopeError, MAX_ENVEL
 pub use self::inquiry::{ClientInfo, ClientList, Findings, Inquiry};
 pub use self::log_copy::{BackupLabel, CopiedEntry, EntryContent, EntryMark, FoundLog, LogPage, LogReply, LogRequest};
 pub(crate) use self::peek::only_key;
-pub use self::peek::{is_renewal, session_of_write};
+pub use self::peek::{Intent, session_of_write, subjects};
 pub use self::read_request::{OpRequest, WatchPush};
 pub use self::reply::Reply;
 pub use self::response::{ReadResponse, WatchFormat, WatchMessage};

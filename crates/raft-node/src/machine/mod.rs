@@ -153,6 +153,12 @@ pub trait StateMachine: Send + Sized + 'static {
         Label::default()
     }
 
+    /// Hashes of what `command` may change. One sender's commands with a common subject keep their order.
+    #[doc(hidden)]
+    fn subjects(_command: &Bytes) -> Vec<u64> {
+        Vec::new()
+    }
+
     /// Whether its clusters can go back to version 0.1.0 of this crate while they are at feature level 0. Their log then has
     /// the format of that version, which is less safe (ADR 0029).
     #[doc(hidden)]

@@ -6,9 +6,9 @@ use bytes::Bytes;
 use raft_core::{Input, Instant, LogIndex, LogPosition, NodeId, Raft};
 
 use super::requests::large_replies::MAX_WHOLE_REPLY_BYTES;
-use super::requests::{QueuedCommand, Route, Ticket};
+use super::requests::{QueuedCommand, Route, Sender, Ticket};
 use super::shared::pending::{self, Kind, NEVER, PendingRequest, RequestId, Requester};
-use super::{MemberRequest, Replica, Request};
+use super::{ClientName, MemberRequest, Replica, Request};
 use crate::machine::StateMachine;
 use crate::messages::answer::{Answer, Failure, MAX_COMMAND_BYTES};
 use crate::messages::peer::EXTENSIONS_VERSION;
@@ -24,11 +24,13 @@ impl<M: StateMachine, W> Replica<M, W> {
         let client = Requester::Client(waiter);
 
         match request {
-            Request::Propose(command) => self.admit_command(client, 0, Route::ToLeader, command, deadline),
-            Request::ProposeFor { origin, command } => {
-                self.admit_command(client, origin, Route::ToLeader, command, deadline)
+            Request::Propose(command) => self.admit_command(client, None, Route::ToLeader, command, deadline),
+            Request::ProposeFor { client: name, number, command } => {
+                self.admit_command(client, Some((name, number)), Route::ToLeader, command, deadline);
             }
-            Request::ProposeIn(term, command) => self.admit_command(client, 0, Route::InTerm(term), command, deadline),
+            Request::ProposeIn(term, command) => {
+                self.admit_command(client, None, Route::InTerm(term), command, deadline);
+            }
             Request::Vet(command) => self.admit_question(client, command, deadline),
             Request::Read => self.admit_read(client, deadline, self.refusal_to_read()),
             Request::LeaseRead => self.admit_lease_read(client, deadline),
@@ -61,23 +63,37 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
     }
 
+    /// `client` has the name of the client and its number for the request, if those are known.
     pub(super) fn admit_command(
         &mut self,
         requester: Requester<W>,
-        origin: u64,
+        client: Option<(ClientName, u64)>,
         route: Route,
         command: Bytes,
         deadline: Instant,
     ) {
+        let label = M::label(&command);
+        let (sender, number) = match (client, &requester) {
+            (Some((name, number)), _) => (Sender::Client(name), number),
+            (None, Requester::Client(_)) => (Sender::Session { follower: None, session: label.session }, 0),
+            (None, Requester::Follower { id, .. }) => {
+                (Sender::Session { follower: Some(*id), session: label.session }, 0)
+            }
+        };
         let Some(request) = self.admit(Kind::Command, Some(&command), requester, deadline) else { return };
 
         // A follower forwards the command and leaves it to the leader to estimate its cost.
         let effort = if self.shared.is_leader() { self.machine.expected_effort(&command) } else { 0 };
-        let ticket = Ticket::new(request, M::label(&command), command.len(), effort);
+        let ticket = Ticket::new(request, label, command.len(), effort);
 
-        let arrived = self.shared.now;
-        self.requests
-            .admit_command(&mut self.shared, QueuedCommand { ticket, command, origin, route, arrived, deadline });
+        let queued = QueuedCommand { ticket, command, sender, number, route, arrived: self.shared.now, deadline };
+        self.requests.admit_command(&mut self.shared, queued);
+    }
+
+    /// Refuses the command with this number, or all, of a client that has stopped waiting, unless it is in a log.
+    pub(crate) fn withdraw(&mut self, client: ClientName, number: Option<u64>) {
+        self.requests.commands.admission.withdraw(&mut self.shared, Sender::Client(client), number);
+        self.answer_requests();
     }
 
     fn admit_question(&mut self, client: Requester<W>, command: Bytes, deadline: Instant) {

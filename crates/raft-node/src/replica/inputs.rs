@@ -54,8 +54,8 @@ pub enum PeerEvent {
 pub enum Request {
     /// Applies a command, whichever server leads.
     Propose(Bytes),
-    /// The same for one of several clients that share a session, and take turns under overload.
-    ProposeFor { origin: u64, command: Bytes },
+    /// The same for a client, which has given the request this number. Clients take turns under overload.
+    ProposeFor { client: ClientName, number: u64, command: Bytes },
     /// Applies a command only if this server leads in this term.
     ProposeIn(Term, Bytes),
     /// Asks a member with an earlier version of the program about a typed command.
@@ -76,6 +76,15 @@ pub enum Request {
     CopyState { covers: Option<LogIndex> },
     /// Returns the next piece of a copy.
     ContinueCopy(CopyCursor),
+}
+
+/// Tells the clients of one server apart.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ClientName {
+    /// Its connection.
+    pub connection: u64,
+    /// Which of the clients of a gateway it is, since those share a connection.
+    pub origin: u64,
 }
 
 /// The result of a job.

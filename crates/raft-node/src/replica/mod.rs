@@ -39,7 +39,7 @@ pub(crate) use self::formation::TERM_JUMP;
 pub use self::formation::{CLAIM_WAIT, Claim, claim_wait};
 use self::formation::{Contest, Forming};
 use self::health::Health;
-pub use self::inputs::{Completion, PeerEvent, Request};
+pub use self::inputs::{ClientName, Completion, PeerEvent, Request};
 use self::integrity::disk_full::DiskFull;
 use self::integrity::disk_promises::DiskPromises;
 pub(crate) use self::integrity::disk_promises::PeerDisk;

@@ -104,7 +104,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             PeerMessage::Forward { id, timeout_ms, command } => {
                 let deadline = shared.now.after(Duration::from_millis(timeout_ms.into()));
                 let follower = Requester::Follower { id: from.id, forward: id };
-                self.admit_command(follower, from.id.as_u64(), Route::Here, command, deadline);
+                self.admit_command(follower, None, Route::Here, command, deadline);
             }
             PeerMessage::ForwardReply { id, outcome } => {
                 let answer = outcome.map_or_else(|refusal| Answer::Failed(refusal.into()), Answer::Applied);

@@ -87,7 +87,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             answers: Vec::new(),
             forming,
             contest: Contest::default(),
-            requests: Requests::new(&shared.config.protocol),
+            requests: Requests::new(&shared.config.protocol, M::subjects),
             membership: Membership::new(now),
             snapshots: Snapshots::new(now),
             catch_ups: CatchUps::default(),

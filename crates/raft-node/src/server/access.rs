@@ -12,7 +12,7 @@ use crate::machine::feature_levels::FeatureLevels;
 use crate::messages::answer::{CopyCursor, Leadership, Members};
 use crate::observe::event::CatchUp;
 use crate::observe::trouble::Trouble;
-use crate::replica::{LevelBlocked, LogCopy, MemberRequest, NEVER, Replica, Request, Status};
+use crate::replica::{ClientName, LevelBlocked, LogCopy, MemberRequest, NEVER, Replica, Request, Status};
 
 /// A service's access to its node.
 #[derive(Debug)]
@@ -218,9 +218,14 @@ impl<M: StateMachine, W> Access<'_, M, W> {
 
     // --- the log -------------------------------------------------------------------------------------------------
 
-    /// Like [`Access::propose`], for one of several clients that share a session.
-    pub fn propose_for(&mut self, waiter: W, origin: u64, command: Bytes, deadline: Instant) {
-        self.replica.handle_request(Waiter::Service(waiter), Request::ProposeFor { origin, command }, deadline);
+    /// Like [`Access::propose`], for a client that has given the request this number.
+    pub fn propose_for(&mut self, waiter: W, client: ClientName, number: u64, command: Bytes, deadline: Instant) {
+        self.replica.handle_request(Waiter::Service(waiter), Request::ProposeFor { client, number, command }, deadline);
+    }
+
+    /// Refuses the command with this number, or all, of a client that has stopped waiting, unless it is in a log.
+    pub fn withdraw(&mut self, client: ClientName, number: Option<u64>) {
+        self.replica.withdraw(client, number);
     }
 
     /// The log, once the cluster has formed.

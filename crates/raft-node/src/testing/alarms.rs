@@ -60,17 +60,14 @@ impl Alarms {
     }
 
     pub(super) fn judge_failure(
-        &mut self,
+        &self,
         id: NodeId,
         failure: Failure,
         waited: Duration,
         timeout: Duration,
     ) -> Result<(), Finding> {
-        let (own, later) = Circumstance::of_failed_write(waited, timeout);
-        let verdict = Guard::of_failure(failure).map_or(Ok(()), |guard| self.judge_with(id, guard, &failure, own));
-
-        self.of_cluster.extend(later);
-        verdict
+        let own = Circumstance::of_failed_write(waited, timeout);
+        Guard::of_failure(failure).map_or(Ok(()), |guard| self.judge_with(id, guard, &failure, own))
     }
 
     pub(super) fn judge_start(&mut self, id: NodeId, disk: DiskId) -> Result<(), Finding> {
@@ -93,7 +90,7 @@ impl Alarms {
                 || self.of_nodes.contains(&(id, circumstance))
         };
 
-        guard.judge(contains).map(drop).map_err(|false_alarm| {
+        guard.judge(contains).map_err(|false_alarm| {
             let what = format!("{id}: {sign}. This is a bug in raft-node and not in the machine: {false_alarm}");
             ViolationKind::Failure.finding(what)
         })

@@ -96,8 +96,13 @@ impl StateMachine for List {
     fn label(command: &Bytes) -> Label {
         let Some(&[b'L', session, class]) = command.get(16..19) else { return Label::default() };
 
-        let class = [Class::Ordinary, Class::Urgent, Class::Accepted][usize::from(class)];
+        let class = [Class::Ordinary, Class::Urgent, Class::Accepted, Class::Release][usize::from(class)];
         Label { session: session.into(), sequence: command.first_chunk().copied().map(u64::from_le_bytes), class }
+    }
+
+    /// The commands of one size are about the same thing.
+    fn subjects(command: &Bytes) -> Vec<u64> {
+        vec![command.len() as u64]
     }
 
     fn feature_levels(&self) -> FeatureLevels {

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use bytes::Bytes;
 use kv_store::api::{Request, RequestBody, Response};
 use raft_core::Instant;
 use raft_net::Frame;
@@ -21,8 +20,6 @@ pub(crate) struct Answers {
     open: BTreeMap<RequestKey, Open>,
     /// Watches, which may be pending at the end.
     watches: BTreeSet<RequestKey>,
-    /// The envelopes of all writes so far.
-    writes: BTreeSet<Bytes>,
 }
 
 /// A pending request.
@@ -33,7 +30,6 @@ struct Open {
     /// When the first one arrived, by its server's clock.
     arrived: Instant,
     timeout: Duration,
-    is_retry: bool,
 }
 
 /// A response, and how long its request has waited at the server.
@@ -41,8 +37,6 @@ pub(crate) struct Answered {
     pub(crate) response: Response,
     pub(crate) waited: Duration,
     pub(crate) timeout: Duration,
-    /// Whether some server has received the same write before.
-    pub(crate) is_retry: bool,
 }
 
 impl Answers {
@@ -51,9 +45,8 @@ impl Answers {
         if let Ok(request) = postcard::from_bytes::<Request>(&frame.header) {
             let index = (node, connection, request.id);
             let timeout = Duration::from_millis(request.timeout_ms.into());
-            let is_retry = request.body == RequestBody::Write && !self.writes.insert(frame.payload.clone());
 
-            self.open.entry(index).or_insert(Open { copies: 0, arrived, timeout, is_retry }).copies += 1;
+            self.open.entry(index).or_insert(Open { copies: 0, arrived, timeout }).copies += 1;
             if matches!(request.body, RequestBody::Watch { .. }) {
                 self.watches.insert(index);
             }
@@ -80,8 +73,8 @@ impl Answers {
         let Some(open) = self.open.get_mut(&index) else {
             return Err(format!("n{} answers request {} again", node + 1, response.id));
         };
-        let Open { arrived, timeout, is_retry, .. } = *open;
-        let answered = Answered { response, waited: now.since(arrived), timeout, is_retry };
+        let Open { arrived, timeout, .. } = *open;
+        let answered = Answered { response, waited: now.since(arrived), timeout };
 
         open.copies -= 1;
         if open.copies == 0 {

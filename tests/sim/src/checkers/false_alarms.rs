@@ -5,11 +5,10 @@
 use std::collections::BTreeSet;
 use std::fmt::Display;
 
-use raft_node::testing::guards::{Circumstance, Excuse, Guard};
+use raft_node::testing::guards::{Circumstance, Guard};
 use redis_engine::Cause;
 
 use super::Violation;
-use crate::coverage::Coverage;
 
 const PROPERTY: &str = "No false alarm";
 
@@ -55,14 +54,10 @@ pub(crate) fn judge(
     guard: Guard,
     sign: &dyn Display,
     contains: impl Fn(Circumstance) -> bool,
-    coverage: &mut Coverage,
 ) -> Result<(), Violation> {
-    match guard.judge(contains) {
-        Ok(Excuse::Fault) => {}
-        Ok(Excuse::Known(_)) => coverage.count_known_alarm(guard),
-        Err(false_alarm) => return Err(Violation::new(PROPERTY, format!("{false_alarm}; n{}: {sign}", node + 1))),
-    }
-    Ok(())
+    guard
+        .judge(contains)
+        .map_err(|false_alarm| Violation::new(PROPERTY, format!("{false_alarm}; n{}: {sign}", node + 1)))
 }
 
 /// The guard that has closed a Redis client's connection.

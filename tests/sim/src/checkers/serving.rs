@@ -46,7 +46,8 @@ pub(crate) fn check_served<'a>(writes: impl IntoIterator<Item = &'a EndedWrite>,
     }
 }
 
-/// In `period`, at least `least` writes have succeeded, and the others were refused early and for certain.
+/// In `period`, at least `least` writes have succeeded, and the others were refused for certain. *No false alarm* checks that
+/// each of those had used up its own time.
 pub(crate) fn check_useful(writes: &[EndedWrite], period: &Range<Time>, least: u64) -> Verdict {
     let ended = writes.iter().filter(|write| period.contains(&write.ended));
     let (succeeded, failed): (Vec<_>, Vec<_>) = ended.partition(|write| write.error.is_none());
@@ -55,10 +56,8 @@ pub(crate) fn check_useful(writes: &[EndedWrite], period: &Range<Time>, least: u
     }
 
     let in_doubt = failed.iter().filter_map(|write| write.error.as_ref()).filter(|error| error.maybe_applied()).count();
-    let late = failed.iter().filter(|write| write.ended - write.began > 2 * SECONDS).count();
-    // A client of an earlier release may need a second attempt to be refused.
-    if 100 * in_doubt >= failed.len() || 10 * late >= failed.len() {
-        return Err(format!("of {} failed writes, {in_doubt} are in doubt and {late} failed late", failed.len()));
+    if 100 * in_doubt >= failed.len() {
+        return Err(format!("of {} failed writes, {in_doubt} are in doubt", failed.len()));
     }
 
     check_served(writes.iter().filter(|write| write.purpose != Purpose::Load), period)

@@ -28,7 +28,7 @@ impl Scenario {
     }
 }
 
-/// A subset of the kinds, since one with a known false alarm excuses its guard for the rest of the run.
+/// A subset of the kinds, so that some runs have many of each.
 fn draw_innocent(random: &mut Random) -> Vec<PlannedFault> {
     let enabled: Vec<FaultKind> = INNOCENT.into_iter().filter(|_| random.chance(600)).collect();
     let pause = random.pick(&[SECONDS / 2, 2 * SECONDS, 5 * SECONDS]);

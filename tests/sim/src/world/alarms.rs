@@ -48,7 +48,7 @@ impl World {
         let contains =
             |circumstance| present == Some(circumstance) || self.checkers.alarms.has_noted(node, circumstance);
 
-        let verdict = false_alarms::judge(node, guard, sign, contains, &mut self.coverage);
+        let verdict = false_alarms::judge(node, guard, sign, contains);
         self.require(verdict);
     }
 
@@ -65,7 +65,7 @@ impl World {
         let rejection = Rejection { nodes: &self.nodes, from: machine(from), to: machine(to), wanted, refusal };
         let contains = |circumstance| rejection.has(circumstance);
 
-        let verdict = false_alarms::judge(to, Guard::of_rejection(refusal), refusal, contains, &mut self.coverage);
+        let verdict = false_alarms::judge(to, Guard::of_rejection(refusal), refusal, contains);
         self.require(verdict);
     }
 
@@ -74,11 +74,11 @@ impl World {
         if frame.kind != FrameKind::Response || self.node(node).is_stray {
             return;
         }
-        let Answered { response, waited, timeout, is_retry } =
-            match self.checkers.answers.answered(node, now, connection, frame) {
-                Ok(answered) => answered,
-                Err(what) => return self.require_property(answers::PROPERTY, Err(what)),
-            };
+        let Answered { response, waited, timeout } = match self.checkers.answers.answered(node, now, connection, frame)
+        {
+            Ok(answered) => answered,
+            Err(what) => return self.require_property(answers::PROPERTY, Err(what)),
+        };
 
         let kind = match &response.body {
             Err(error) => error.kind,
@@ -91,13 +91,9 @@ impl World {
             _ => None,
         };
 
-        let (own, later) = Circumstance::of_failed_write(waited, timeout);
-        let own = own.or(is_retry.then_some(Circumstance::Retry));
+        let own = Circumstance::of_failed_write(waited, timeout);
         if let Some(guard) = guard {
             self.judge_guard_with(node, guard, &format_args!("{kind:?} after {waited:?} of {timeout:?}"), own);
-        }
-        if let Some(later) = later {
-            self.checkers.alarms.note_everywhere(later);
         }
     }
 }

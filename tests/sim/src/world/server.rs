@@ -258,8 +258,7 @@ impl World {
                 }
                 Next::Fail(error) => {
                     // No fault of a run gives a server cause for this, whatever has happened to its machine.
-                    let verdict =
-                        false_alarms::judge(node, Guard::of_exit(&error), &error, |_| false, &mut self.coverage);
+                    let verdict = false_alarms::judge(node, Guard::of_exit(&error), &error, |_| false);
                     self.require(verdict);
                     return ControlFlow::Continue(());
                 }

@@ -16,12 +16,19 @@ use crate::server::service::{Replies, Service};
 pub(in crate::io) struct Client {
     handle: ClientHandle,
     /// How many of its requests have no response yet.
-    pub(super) unanswered: usize,
+    unanswered: usize,
+    /// Whether it is a gateway, to which the limit on that number does not apply.
+    is_relayed: bool,
     /// Whether it has closed its half of the connection. It still gets its responses.
     has_left: bool,
 }
 
 impl Client {
+    /// How much of its limit on requests in flight it uses.
+    pub(super) const fn requests_in_flight(&self) -> usize {
+        if self.is_relayed { 0 } else { self.unanswered }
+    }
+
     const fn is_done(&self) -> bool {
         self.has_left && self.unanswered == 0
     }
@@ -31,7 +38,8 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
     pub(super) fn handle_client_report(&mut self, now: Instant, report: ClientReport) {
         match report {
             ClientReport::Opened { connection, handle, caller } => {
-                self.clients.insert(connection, Client { handle, unanswered: 0, has_left: false });
+                let client = Client { handle, unanswered: 0, is_relayed: caller.is_relayed, has_left: false };
+                self.clients.insert(connection, client);
                 self.server.step(now, Event::Client(connection, ClientEvent::Connected(caller)));
             }
             ClientReport::Event(connection, event) => self.handle_client_event(now, connection, event),

@@ -227,7 +227,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
         let is_connected = |peer| self.links.is_connected(peer);
         let mut metrics = self.collector.metrics(self.clock.now(), self.server.replica(), is_connected);
 
-        let unanswered = self.clients.values().map(|client| client.unanswered);
+        let unanswered = self.clients.values().map(Client::requests_in_flight);
         metrics.limits.extend(self.limits.list(unanswered, self.links.senders()));
         metrics
     }

@@ -34,16 +34,21 @@ pub(super) const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
 /// service waits for earlier ones to be written before it sends that many ([`crate::Service::handle_pushed`]).
 const MAX_WAITING_PUSHES: usize = 1_024;
 
+/// The clients of a gateway share its connection, so none may stop the node from reading it. The gateway bounds their
+/// requests, and the node's own limits refuse them long before this one is reached.
+const MAX_RELAYED_REQUESTS: usize = 1 << 20;
+
 pub(super) async fn serve(connection: StreamConnection, caller: Caller, context: &AcceptContext) {
     if connection.get_ref().socket().allow_slow_reader().is_err() {
         return;
     }
     let limits = context.limits;
     let id = ConnectionId(context.slots.counts.clients_ever.fetch_add(1, Ordering::Relaxed) as u64);
-    let permits = Semaphore::new(limits.max_requests_in_flight);
+    let max_requests = if caller.is_relayed { MAX_RELAYED_REQUESTS } else { limits.max_requests_in_flight };
+    let permits = Semaphore::new(max_requests);
     let unread = Arc::new(Unread::new(limits, &context.slots.counts));
     let closing = CancellationToken::new();
-    let (frames, queued) = mpsc::channel(2 * limits.max_requests_in_flight + MAX_WAITING_PUSHES);
+    let (frames, queued) = mpsc::channel(2 * max_requests + MAX_WAITING_PUSHES);
     let handle = ClientHandle { frames, unread: Arc::clone(&unread), closing: closing.clone() };
     if context.clients.send(ClientReport::Opened { connection: id, handle, caller }).await.is_err() {
         return;

@@ -1,16 +1,17 @@
 //! Admission by time (ADR 0070): which commands may wait, for how long, and which go next.
 //!
 //! Commands leave through a [`Window`], into the log or to the leader. While that has room, they keep the order of their
-//! arrival and cost next to nothing here. Otherwise they wait in the [`Queue`], until [`Shedding`] refuses them.
+//! arrival and cost next to nothing here. Otherwise they wait in the [`Queue`], until it is their turn or too late.
 
 use std::collections::VecDeque;
 
 use raft_core::Instant;
 
+use super::lanes::SubjectsOf;
 use super::queue::Queue;
 use super::retries::Retries;
-use super::shedding::Shedding;
-use super::ticket::{QueuedCommand, Route, Ticket};
+use super::shedding::{self, Refusals};
+use super::ticket::{QueuedCommand, Route, Sender, Ticket};
 use super::window::Window;
 use crate::machine::label::Class;
 use crate::messages::answer::{Answer, Failure};
@@ -21,12 +22,17 @@ use crate::replica::shared::pending::{MAX_PENDING_COMMANDS, RequestId};
 /// The maximum size of all commands in progress. It only bounds the memory: time usually ends a wait long before.
 const MAX_BYTES: usize = 64 << 20;
 
-#[derive(Debug, Default)]
+/// Of each limit, ordinary commands leave this part to the others.
+const RESERVED_PART: usize = 32;
+/// A sender leaves this part of its backlog free for other senders. So the more it holds, the earlier it is refused.
+const BACKLOG_PART: usize = 8;
+
+#[derive(Debug)]
 pub(in crate::replica) struct Admission {
-    /// The commands that have not been offered to the window yet.
+    /// The commands that have not been offered to the window yet. There are none while the queue has any.
     arrived: VecDeque<QueuedCommand>,
     queue: Queue,
-    shedding: Shedding,
+    refusals: Refusals,
     retries: Retries,
     /// The number and the size of the commands in progress, whether they wait or are in flight.
     commands: usize,
@@ -34,6 +40,17 @@ pub(in crate::replica) struct Admission {
 }
 
 impl Admission {
+    pub(super) fn new(seed: u64, subjects_of: SubjectsOf) -> Self {
+        Self {
+            arrived: VecDeque::new(),
+            queue: Queue::new(subjects_of),
+            refusals: Refusals::default(),
+            retries: Retries::new(seed),
+            commands: 0,
+            size_bytes: 0,
+        }
+    }
+
     pub(in crate::replica) fn limits(&self) -> [Limit; 2] {
         [
             Limit::new("pending_writes", MAX_PENDING_COMMANDS).with_use(self.commands),
@@ -46,72 +63,99 @@ impl Admission {
     }
 
     pub(in crate::replica) const fn commands_shed(&self) -> u64 {
-        self.shedding.refused
+        self.refusals.count
     }
 
     // --- entering ------------------------------------------------------------------------------------------------
 
-    pub(super) fn admit(&mut self, shared: &mut Shared, command: QueuedCommand) {
+    pub(super) fn admit(&mut self, shared: &mut Shared, mut command: QueuedCommand) {
         // A follower does not know whether its first copy has arrived. A command for one term may fail where a copy does not.
         let may_join = shared.is_leader() && !matches!(command.route, Route::InTerm(_));
-        if may_join && self.retries.join(&command) {
-            return;
+        if !may_join {
+            command.ticket.label.sequence = None;
         }
 
         self.commands += 1;
         self.size_bytes += command.ticket.size_bytes;
 
-        if self.has_memory_for(&command) {
+        if self.queue.is_empty() && self.commands <= MAX_PENDING_COMMANDS && self.size_bytes <= MAX_BYTES {
             self.arrived.push_back(command);
+        } else if self.has_memory_for(&command) {
+            self.enqueue(shared.now, command);
         } else {
             self.shed(shared, &command);
         }
     }
 
-    /// While there is a queue, its senders leave some memory for others, and those leave some for what cannot wait.
+    /// When memory runs short, those who hold most of it are refused first, and large commands before small ones.
     fn has_memory_for(&self, command: &QueuedCommand) -> bool {
-        let sixteenths = if self.queue.is_empty() || command.ticket.label.class != Class::Ordinary {
-            16
-        } else if self.queue.has_sender_of(command) {
-            14
-        } else {
-            15
+        let class = command.ticket.label.class;
+        let backlog = self.queue.backlog_before(command);
+
+        let fits = |used: usize, own: usize, held: usize, limit: usize| {
+            let left_free = match class {
+                Class::Accepted => 0,
+                Class::Urgent | Class::Release => held / BACKLOG_PART,
+                Class::Ordinary => held / BACKLOG_PART + own + limit / RESERVED_PART,
+            };
+            used + left_free <= limit
         };
 
-        self.commands <= MAX_PENDING_COMMANDS / 16 * sixteenths && self.size_bytes <= MAX_BYTES / 16 * sixteenths
+        fits(self.commands, 1, backlog.commands, MAX_PENDING_COMMANDS)
+            && fits(self.size_bytes, command.ticket.size_bytes, backlog.size_bytes, MAX_BYTES)
+    }
+
+    fn enqueue(&mut self, now: Instant, command: QueuedCommand) {
+        let is_copy = self.retries.has_original_of(&command) && self.join_original(&command);
+        if !is_copy {
+            self.queue.push(now, command);
+        }
+    }
+
+    /// Returns whether `command` is a copy, which now waits for the answer to its original. Otherwise it must enter the window.
+    pub(super) fn join_original(&mut self, command: &QueuedCommand) -> bool {
+        let has_joined = self.retries.join(command);
+        if has_joined {
+            self.commands -= 1;
+            self.size_bytes -= command.ticket.size_bytes;
+        }
+        has_joined
     }
 
     // --- waiting -------------------------------------------------------------------------------------------------
 
     /// Whether [`Admission::next`] has something to do.
     pub(super) fn can_advance(&self, now: Instant, window: &Window) -> bool {
-        !self.arrived.is_empty() || self.queue.first().is_some_and(|first| window.has_room(now, first))
+        !self.arrived.is_empty() || self.queue.can_pop(|next| window.has_room(now, next))
     }
 
     /// Takes the next command, if it `may_go`.
     pub(super) fn next(&mut self, now: Instant, may_go: impl Fn(&QueuedCommand) -> bool) -> Option<QueuedCommand> {
-        if self.queue.is_empty()
-            && let Some(command) = self.arrived.pop_front_if(|command| may_go(command))
-        {
+        if let Some(command) = self.arrived.pop_front_if(|command| may_go(command)) {
             return Some(command);
         }
 
-        for command in self.arrived.drain(..) {
-            self.queue.push(now, command);
+        while let Some(command) = self.arrived.pop_front() {
+            self.enqueue(now, command);
         }
 
-        self.queue.pop_if(now, may_go)
+        if self.queue.is_empty() { None } else { self.queue.pop_if(now, may_go) }
     }
 
-    /// Refuses the commands that have waited too long for `window`.
+    /// Refuses the commands that would not get through `window` in time.
     pub(super) fn shed_overdue(&mut self, shared: &mut Shared, window: &Window) {
         let now = shared.now;
-        let target = window.target();
-        self.shedding.end_if_over(shared);
-        self.queue.advance_accepted(now);
+        let flight_time = window.flight_time();
+        self.refusals.end_if_over(shared);
 
-        let next_up = self.queue.next_up();
-        for command in self.queue.take_if(|command| self.shedding.has_waited_too_long(now, command, target, &next_up)) {
+        for command in self.queue.take_if(|command| shedding::is_too_late(now, command, flight_time)) {
+            self.shed(shared, &command);
+        }
+    }
+
+    /// Refuses the command with this number, or all, of a sender that has stopped waiting. One that is in a log goes on.
+    pub(in crate::replica) fn withdraw(&mut self, shared: &mut Shared, sender: Sender, number: Option<u64>) {
+        for command in self.queue.withdraw(shared.now, sender, number) {
             self.shed(shared, &command);
         }
     }
@@ -149,7 +193,7 @@ impl Admission {
     }
 
     pub(super) fn shed(&mut self, shared: &mut Shared, command: &QueuedCommand) {
-        self.shedding.note_refusal(shared, command);
+        self.refusals.note(shared, command);
         self.refuse(shared, command, Failure::Overloaded);
     }
 

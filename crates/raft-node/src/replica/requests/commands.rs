@@ -10,6 +10,7 @@ use raft_core::{LogIndex, LogPosition, NodeId, ProposalRefusal, Raft};
 
 use super::admission::Admission;
 use super::forwards::{Forwards, milliseconds};
+use super::lanes::SubjectsOf;
 use super::ticket::{QueuedCommand, Route};
 use super::window::{Sent, Window};
 use crate::machine::label::Class;
@@ -28,7 +29,7 @@ struct InLog {
     sent: Sent,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(in crate::replica) struct Commands {
     pub(in crate::replica) admission: Admission,
     /// In the order of the log: a server fails them all when it becomes leader.
@@ -39,6 +40,15 @@ pub(in crate::replica) struct Commands {
 }
 
 impl Commands {
+    pub(super) fn new(seed: u64, subjects_of: SubjectsOf) -> Self {
+        Self {
+            admission: Admission::new(seed, subjects_of),
+            in_log: VecDeque::new(),
+            log_window: Window::default(),
+            forward_window: Window::default(),
+        }
+    }
+
     /// Whether a command was held back that there is room for by now.
     pub(super) fn can_take_batch(&self, shared: &Shared) -> bool {
         let window = if shared.is_leader() { &self.log_window } else { &self.forward_window };
@@ -81,6 +91,9 @@ impl Commands {
 
             if let Some(failure) = refusal(shared, &command, as_leader) {
                 self.admission.refuse(shared, &command, failure);
+                continue;
+            }
+            if self.admission.join_original(&command) {
                 continue;
             }
 

@@ -5,6 +5,7 @@
 mod admission;
 mod commands;
 mod forwards;
+mod lanes;
 pub(super) mod large_replies;
 mod queue;
 mod reads;
@@ -19,8 +20,9 @@ use raft_core::{Config, Instant, NodeId};
 
 use self::commands::Commands;
 use self::forwards::{Forwarded, Forwards, milliseconds};
+use self::lanes::SubjectsOf;
 use self::reads::Reads;
-pub(super) use self::ticket::{QueuedCommand, Route, Ticket};
+pub(super) use self::ticket::{QueuedCommand, Route, Sender, Ticket};
 use self::transfer::Transfers;
 use super::shared::pending::RequestId;
 use super::shared::{LeadershipState, Shared};
@@ -39,9 +41,9 @@ pub(super) struct Requests {
 }
 
 impl Requests {
-    pub(super) fn new(protocol: &Config) -> Self {
+    pub(super) fn new(protocol: &Config, subjects_of: SubjectsOf) -> Self {
         Self {
-            commands: Commands::default(),
+            commands: Commands::new(protocol.seed, subjects_of),
             forwards: Forwards::new(protocol.seed, protocol.incarnation),
             reads: Reads::default(),
             transfers: Transfers::default(),

@@ -1,187 +1,127 @@
-//! The commands that wait for room in the window, and the order in which they get it.
+//! The commands that wait for room in the window, and the order of their [classes](Class).
 //!
-//! Urgent commands go first. Each other sender has a *lane*, and the lanes get equal shares of the cost (fair queueing,
-//! Demers, Keshav and Shenker 1989). So a client that writes little hardly waits for one that writes much.
-//!
-//! A crowd of senders with one command each would overtake a larger command forever. So a quarter of the cost goes to the
-//! lanes that were overtaken, oldest first.
-
-use std::collections::{BTreeMap, VecDeque};
-use std::time::Duration;
+//! Urgent commands go first, and have room of their own. Releases, accepted work and ordinary commands get equal shares
+//! of the cost. So a few releases pass any number of ordinary commands, and yet a flood of them starves nobody. Within a
+//! class, the senders take turns ([`Lanes`]).
 
 use raft_core::Instant;
 
-use super::ticket::QueuedCommand;
+use super::lanes::{Backlog, Lanes, SubjectsOf};
+use super::ticket::{QueuedCommand, Sender};
 use crate::machine::label::Class;
-use crate::replica::shared::pending::RequestId;
 
-/// Accepted work cannot be refused. So it goes first once its lane has stood still for this long, however many small
-/// senders there are.
-const MAX_STANDSTILL: Duration = Duration::from_secs(3);
-/// Some twenty small commands.
-const NEXT_UP_COST: u64 = 16 << 10;
-
-/// For each byte that goes out of turn, so many go in turn.
-const IN_TURN_FACTOR: u64 = 3;
-
-/// A session and an origin.
-type Sender = (u64, u64);
-/// The share that a lane will have had after its first command, and a number that breaks ties.
-type Turn = (u64, u64);
-
-#[derive(Debug, Default)]
-pub(super) struct Queue {
-    urgent: VecDeque<QueuedCommand>,
-    /// None is empty, and each has one turn.
-    lanes: BTreeMap<Sender, Lane>,
-    turns: BTreeMap<Turn, Sender>,
-    /// What each lane would have had by now, if all were served at the same time. A new one begins there.
-    share: u64,
-    last_turn: u64,
-
-    /// The same turns, by their numbers.
-    by_age: BTreeMap<u64, Sender>,
-    /// The highest number of a turn that was taken.
-    youngest_served: u64,
-    /// What must go in turn before another overtaken lane is served.
-    owed_cost: u64,
-}
+/// How far a class that had nothing waiting may go ahead of the others: some hundred small commands.
+const HEAD_START_COST: u64 = 64 << 10;
 
 #[derive(Debug)]
-struct Lane {
-    commands: VecDeque<QueuedCommand>,
-    turn: Turn,
-    moved_at: Instant,
+pub(super) struct Queue {
+    urgent: Lanes,
+    releases: Part,
+    accepted: Part,
+    ordinary: Part,
+    /// The most that a part had been served when it got a turn.
+    served_cost: u64,
+    subjects_of: SubjectsOf,
+}
+
+/// A class that shares the window with the others.
+#[derive(Debug, Default)]
+struct Part {
+    lanes: Lanes,
+    served_cost: u64,
 }
 
 impl Queue {
+    pub(super) fn new(subjects_of: SubjectsOf) -> Self {
+        Self {
+            urgent: Lanes::default(),
+            releases: Part::default(),
+            accepted: Part::default(),
+            ordinary: Part::default(),
+            served_cost: 0,
+            subjects_of,
+        }
+    }
+
+    const fn parts(&self) -> [&Part; 3] {
+        [&self.releases, &self.accepted, &self.ordinary]
+    }
+
     pub(super) fn is_empty(&self) -> bool {
-        self.urgent.is_empty() && self.lanes.is_empty()
+        self.urgent.is_empty() && self.parts().iter().all(|part| part.lanes.is_empty())
     }
 
-    pub(super) fn has_sender_of(&self, command: &QueuedCommand) -> bool {
-        self.lanes.contains_key(&sender_of(command))
+    /// What the sender of `command` has waiting in its class.
+    pub(super) fn backlog_before(&self, command: &QueuedCommand) -> Backlog {
+        let lanes = match command.ticket.label.class {
+            Class::Urgent => &self.urgent,
+            Class::Release => &self.releases.lanes,
+            Class::Accepted => &self.accepted.lanes,
+            Class::Ordinary => &self.ordinary.lanes,
+        };
+        lanes.backlog_of(command.sender)
     }
 
-    pub(super) fn push(&mut self, now: Instant, command: QueuedCommand) {
-        if command.ticket.is_urgent() {
-            self.urgent.push_back(command);
-        } else if let Some(lane) = self.lanes.get_mut(&sender_of(&command)) {
-            lane.commands.push_back(command);
-        } else {
-            self.line_up(now, self.share, VecDeque::from([command]));
+    pub(super) fn push(&mut self, now: Instant, mut command: QueuedCommand) {
+        command.ticket.label.class = self.class_in_order(&command);
+
+        let part = match command.ticket.label.class {
+            Class::Urgent => return self.urgent.push(now, command),
+            Class::Release => &mut self.releases,
+            Class::Accepted => &mut self.accepted,
+            Class::Ordinary => &mut self.ordinary,
+        };
+
+        if part.lanes.is_empty() {
+            part.served_cost = part.served_cost.max(self.served_cost.saturating_sub(HEAD_START_COST));
+        }
+        part.lanes.push(now, command);
+    }
+
+    /// The class in which a command stays behind its sender's earlier ones about the same subject. A release that overtook
+    /// the write which it undoes would leave that behind.
+    fn class_in_order(&self, command: &QueuedCommand) -> Class {
+        let follows = |part: &Part| part.lanes.has_predecessor_of(command, self.subjects_of);
+
+        match command.ticket.label.class {
+            Class::Release if follows(&self.ordinary) => Class::Ordinary,
+            Class::Ordinary if follows(&self.releases) => Class::Release,
+            class @ (Class::Urgent | Class::Release | Class::Accepted | Class::Ordinary) => class,
         }
     }
 
-    /// Gives the commands of a sender that has had `share` their next turn.
-    fn line_up(&mut self, now: Instant, share: u64, commands: VecDeque<QueuedCommand>) {
-        let Some(first) = commands.front() else { return };
-        let sender = sender_of(first);
+    /// Whether [`Queue::pop_if`] would return a command.
+    pub(super) fn can_pop(&self, may_go: impl Fn(&QueuedCommand) -> bool) -> bool {
+        let waiting = self.parts().into_iter().filter(|part| !part.lanes.is_empty());
+        let in_turn = waiting.min_by_key(|part| part.served_cost).and_then(|part| part.lanes.first());
 
-        self.last_turn += 1;
-        let turn = (share.saturating_add(first.ticket.cost), self.last_turn);
-        self.turns.insert(turn, sender);
-        self.by_age.insert(self.last_turn, sender);
-        self.lanes.insert(sender, Lane { commands, turn, moved_at: now });
-    }
-
-    pub(super) fn first(&self) -> Option<&QueuedCommand> {
-        self.urgent.front().or_else(|| {
-            let (_, sender) = self.turns.first_key_value()?;
-            self.lanes.get(sender)?.commands.front()
-        })
-    }
-
-    /// The few small commands that have the next turns. They wait for the window, and not for the queue.
-    pub(super) fn next_up(&self) -> Vec<RequestId> {
-        let mut next_up = Vec::new();
-        let mut cost = 0;
-
-        for first in self.turns.values().filter_map(|sender| self.lanes.get(sender)?.commands.front()) {
-            cost += first.ticket.cost;
-            if cost > NEXT_UP_COST {
-                break;
-            }
-            next_up.push(first.ticket.request);
-        }
-
-        next_up
+        self.urgent.first().into_iter().chain(in_turn).any(may_go)
     }
 
     /// Takes the next command, if it `may_go`.
     pub(super) fn pop_if(&mut self, now: Instant, may_go: impl Fn(&QueuedCommand) -> bool) -> Option<QueuedCommand> {
-        if !may_go(self.first()?) {
-            return None;
-        }
-        if let Some(urgent) = self.urgent.pop_front() {
+        if let Some(urgent) = self.urgent.pop_if(now, &may_go) {
             return Some(urgent);
         }
 
-        if let Some(overtaken) = self.overtaken().filter(|command| may_go(command)) {
-            let command = self.serve(now, sender_of(overtaken))?;
-            self.owed_cost = command.ticket.cost * IN_TURN_FACTOR;
-            return Some(command);
-        }
+        let parts = [&mut self.releases, &mut self.accepted, &mut self.ordinary];
+        let waiting = parts.into_iter().filter(|part| !part.lanes.is_empty());
+        let part = waiting.min_by_key(|part| part.served_cost)?;
+        let command = part.lanes.pop_if(now, may_go)?;
 
-        let command = self.serve(now, sender_of(self.first()?))?;
-        self.owed_cost = self.owed_cost.saturating_sub(command.ticket.cost);
+        self.served_cost = self.served_cost.max(part.served_cost);
+        part.served_cost = part.served_cost.saturating_add(command.ticket.cost);
         Some(command)
     }
 
-    /// The command that may go out of turn.
-    fn overtaken(&self) -> Option<&QueuedCommand> {
-        let (number, sender) = self.by_age.first_key_value()?;
-
-        let is_due = self.owed_cost == 0 && *number < self.youngest_served;
-        self.lanes.get(sender)?.commands.front().filter(|_| is_due)
-    }
-
-    fn serve(&mut self, now: Instant, sender: Sender) -> Option<QueuedCommand> {
-        let Lane { mut commands, turn: turn @ (share, number), .. } = self.lanes.remove(&sender)?;
-        self.turns.remove(&turn);
-        self.by_age.remove(&number);
-        self.youngest_served = self.youngest_served.max(number);
-
-        let first = commands.pop_front()?;
-        let senders = self.lanes.len() as u64 + 1;
-        self.share = self.share.saturating_add(first.ticket.cost.div_ceil(senders));
-        self.line_up(now, share.max(self.share), commands);
-
-        Some(first)
-    }
-
-    /// Gives the next turn to accepted work that has waited too long for one.
-    pub(super) fn advance_accepted(&mut self, now: Instant) {
-        for (sender, lane) in &mut self.lanes {
-            let is_accepted = lane.commands.front().is_some_and(|first| first.ticket.label.class == Class::Accepted);
-
-            if is_accepted && now.since(lane.moved_at) >= MAX_STANDSTILL {
-                self.turns.remove(&lane.turn);
-                lane.turn.0 = 0;
-                self.turns.insert(lane.turn, *sender);
-            }
-        }
-    }
-
-    /// Removes the commands for which `is_over` holds. A lane that has others keeps its turn.
+    /// Removes the commands for which `is_over` holds.
     pub(super) fn take_if(&mut self, is_over: impl Fn(&QueuedCommand) -> bool) -> Vec<QueuedCommand> {
-        let mut taken = Vec::new();
-
-        let of_lanes = self.lanes.values_mut().map(|lane| &mut lane.commands);
-        for commands in of_lanes.chain([&mut self.urgent]).filter(|commands| commands.iter().any(&is_over)) {
-            let mut kept = Vec::from(std::mem::take(commands));
-            taken.extend(kept.extract_if(.., |command| is_over(command)));
-            *commands = kept.into();
-        }
-
-        for (_, lane) in self.lanes.extract_if(.., |_, lane| lane.commands.is_empty()) {
-            self.turns.remove(&lane.turn);
-            self.by_age.remove(&lane.turn.1);
-        }
-        taken
+        let all = [&mut self.urgent, &mut self.releases.lanes, &mut self.accepted.lanes, &mut self.ordinary.lanes];
+        all.into_iter().flat_map(|lanes| lanes.take_if(&is_over)).collect()
     }
-}
 
-const fn sender_of(command: &QueuedCommand) -> Sender {
-    (command.ticket.label.session, command.origin)
+    /// See [`Lanes::withdraw`]. A client that leaves after a release still means to give back, so that stays.
+    pub(super) fn withdraw(&mut self, now: Instant, sender: Sender, number: Option<u64>) -> Vec<QueuedCommand> {
+        self.ordinary.lanes.withdraw(now, sender, number)
+    }
 }

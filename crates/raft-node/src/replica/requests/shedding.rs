@@ -1,8 +1,6 @@
-//! How long a command may wait for the window before it is refused.
+//! When a waiting command is refused, and what the log says about that.
 //!
-//! A *burst* drains in time, so a command may wait for most of its timeout. Once that was not enough, the queue is a
-//! *standing* one, in the words of CoDel (Nichols and Jacobson 2012). Waiting in it gains nothing, so commands are then
-//! refused after a small part of their timeout, and the others are answered early.
+//! Only its own deadline decides. It waits for as long as it could still be completed, whatever happens to the others.
 
 use std::time::Duration;
 
@@ -12,20 +10,29 @@ use super::ticket::QueuedCommand;
 use crate::machine::label::Class;
 use crate::observe::event::NodeEvent;
 use crate::replica::shared::Shared;
-use crate::replica::shared::pending::RequestId;
 
-/// A refusal after this wait shows a standing queue. After a shorter one, it may only show an impatient client.
-const STANDING_AFTER: Duration = Duration::from_secs(1);
-/// A standing queue must still hold enough to fill the window when a whole batch leaves that.
-const STANDING_WAIT: Duration = Duration::from_millis(500);
+/// For the way of the answer to its client, and for the time until the next look at the deadlines.
+const ANSWER_TIME: Duration = Duration::from_millis(250);
 /// An overload is over when nothing was refused for this long.
 const OVER_AFTER: Duration = Duration::from_secs(5);
 
+/// Whether `command` has too little time left, while commands are in flight for `flight_time`.
+pub(super) fn is_too_late(now: Instant, command: &QueuedCommand, flight_time: Duration) -> bool {
+    if command.ticket.label.class == Class::Accepted {
+        return false;
+    }
+
+    // The others may take long only because they are large, so each command may wait for a part of its time.
+    let needed = (ANSWER_TIME + 2 * flight_time).min(command.timeout() * 3 / 5);
+    command.deadline.since(now) < needed
+}
+
+/// Counts the refusals, and logs the first and the end of a series.
 #[derive(Debug, Default)]
-pub(super) struct Shedding {
+pub(super) struct Refusals {
     overload: Option<Overload>,
-    /// The commands that were refused since the start.
-    pub(super) refused: u64,
+    /// Since the start.
+    pub(super) count: u64,
 }
 
 #[derive(Debug)]
@@ -33,52 +40,25 @@ struct Overload {
     began: Instant,
     last_refusal: Instant,
     refused_before: u64,
-    is_standing: bool,
 }
 
-impl Shedding {
-    /// `target` is the time that the command would still need after its wait. Those that are `next_up` are no part
-    /// of a standing queue.
-    pub(super) fn has_waited_too_long(
-        &self,
-        now: Instant,
-        command: &QueuedCommand,
-        target: Duration,
-        next_up: &[RequestId],
-    ) -> bool {
-        let timeout = command.timeout();
-        let reserve = (target * 3 / 2).clamp(timeout / 4, timeout * 3 / 5);
-        let in_burst = timeout - reserve;
-
-        let is_standing = self.overload.as_ref().is_some_and(|overload| overload.is_standing);
-        let limit = match command.ticket.label.class {
-            Class::Accepted => return false,
-            Class::Ordinary if is_standing && !next_up.contains(&command.ticket.request) => {
-                STANDING_WAIT.clamp(timeout / 10, timeout / 4)
-            }
-            Class::Ordinary | Class::Urgent => in_burst,
-        };
-        now.since(command.arrived) > limit
-    }
-
-    pub(super) fn note_refusal(&mut self, shared: &mut Shared, command: &QueuedCommand) {
+impl Refusals {
+    pub(super) fn note(&mut self, shared: &mut Shared, command: &QueuedCommand) {
         let now = shared.now;
-        let waited = now.since(command.arrived);
 
         let overload = self.overload.get_or_insert_with(|| {
-            shared.events.push(NodeEvent::Overloaded { waited });
-            Overload { began: now, last_refusal: now, refused_before: self.refused, is_standing: false }
+            shared.events.push(NodeEvent::Overloaded { waited: now.since(command.arrived) });
+            Overload { began: now, last_refusal: now, refused_before: self.count }
         });
         overload.last_refusal = now;
-        overload.is_standing |= waited >= STANDING_AFTER;
-        self.refused += 1;
+        self.count += 1;
     }
 
     pub(super) fn end_if_over(&mut self, shared: &mut Shared) {
         let is_over = |overload: &mut Overload| shared.now.since(overload.last_refusal) >= OVER_AFTER;
-        let Some(Overload { began, last_refusal, refused_before, .. }) = self.overload.take_if(is_over) else { return };
+        let Some(Overload { began, last_refusal, refused_before }) = self.overload.take_if(is_over) else { return };
 
-        let refused = self.refused - refused_before;
+        let refused = self.count - refused_before;
         shared.events.push(NodeEvent::OverloadOver { lasted: last_refusal.since(began), refused });
     }
 }

@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use raft_core::{Instant, Term};
+use raft_core::{Instant, NodeId, Term};
 
 use crate::machine::label::{Class, Label};
+use crate::replica::inputs::ClientName;
 use crate::replica::shared::pending::RequestId;
 
 /// Applying a small command takes about as long as replicating so many bytes. The window corrects an error in this.
@@ -37,8 +38,9 @@ impl Ticket {
 pub(in crate::replica) struct QueuedCommand {
     pub(in crate::replica) ticket: Ticket,
     pub(in crate::replica) command: Bytes,
-    /// Distinguishes those who share a session: the clients of a gateway, or the followers.
-    pub(in crate::replica) origin: u64,
+    pub(in crate::replica) sender: Sender,
+    /// By which its sender can withdraw it.
+    pub(in crate::replica) number: u64,
     pub(in crate::replica) route: Route,
     pub(in crate::replica) arrived: Instant,
     pub(in crate::replica) deadline: Instant,
@@ -48,6 +50,15 @@ impl QueuedCommand {
     pub(super) fn timeout(&self) -> Duration {
         self.deadline.since(self.arrived)
     }
+}
+
+/// Whose command it is. Senders take turns, and the commands of one keep their order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::replica) enum Sender {
+    /// A client of this server, however many sessions it has.
+    Client(ClientName),
+    /// A session of this program, or one behind the follower with this ID.
+    Session { follower: Option<NodeId>, session: u64 },
 }
 
 /// Which leader may append a command.

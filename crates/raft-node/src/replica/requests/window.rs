@@ -54,6 +54,10 @@ pub(super) struct Window {
     /// The time of the slowest recent probe, and when that was completed.
     slowest: Duration,
     slowest_at: Instant,
+
+    /// The times of the last two probes whose flights did not overlap, and when the later one was completed.
+    flights: [Duration; 2],
+    flight_ended_at: Instant,
 }
 
 /// A command in flight.
@@ -88,14 +92,22 @@ impl Default for Window {
             moved_at: Instant(0),
             slowest: Duration::ZERO,
             slowest_at: Instant(0),
+            flights: [Duration::ZERO; 2],
+            flight_ended_at: Instant(0),
         }
     }
 }
 
 impl Window {
     /// How long a command is in flight while the window is full. It may just miss a sync, and then waits for two.
-    pub(super) fn target(&self) -> Duration {
+    fn target(&self) -> Duration {
         MAX_TARGET.min(SLACK + 2 * self.lone_time.unwrap_or_default())
+    }
+
+    /// How long a command is in flight at present. A pause lengthens only one of two flights, so it does not count.
+    pub(super) fn flight_time(&self) -> Duration {
+        let [earlier, later] = self.flights;
+        earlier.min(later)
     }
 
     fn size(&self, now: Instant) -> u64 {
@@ -108,8 +120,8 @@ impl Window {
             return self.urgent_in_flight < size.max(INITIAL_COST);
         }
 
-        // Behind a full window, a command with a short timeout would be done for nothing.
-        let affordable = command.timeout() / 2;
+        // Behind a full window, a command with little time left would be done for nothing.
+        let affordable = command.deadline.since(now) / 2;
         if self.is_draining {
             size = LEAST_COST;
         } else if affordable < self.target() {
@@ -172,6 +184,12 @@ impl Window {
         if took >= self.slowest || now.since(self.slowest_at) > SLACK {
             self.slowest = took;
             self.slowest_at = now;
+        }
+
+        if probe.sent_at >= self.flight_ended_at {
+            let [_, later] = self.flights;
+            self.flights = [later, took];
+            self.flight_ended_at = now;
         }
 
         // Later commands can delay it too, if a disk or a machine takes them in the same batch.

@@ -2,9 +2,6 @@
 //!
 //! A *guard* refuses, erases, exits or closes in order to protect the user. This table lists each kind once, with the faults
 //! that excuse it. The test cluster and the simulator both judge by it. It is not covered by the promise of compatibility.
-//!
-//! A row may also name a *known false alarm*: an innocent circumstance in which today's code fires, and why. The simulator
-//! requires each of those to occur, so the row must go when its cause does.
 
 mod signs;
 
@@ -58,24 +55,10 @@ pub enum Circumstance {
     Failover,
     /// A node was started again, and its peer has not noticed the end of their old link yet.
     Restart,
-
-    /// No fault: another write has failed after it had waited for a second.
-    ExpiredWrite,
-    /// No fault: the client has sent this write before.
-    Retry,
-}
-
-/// Innocent circumstances in which a guard fires all the same.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct KnownAlarm {
-    /// When it fires.
-    pub circumstances: &'static [Circumstance],
-    /// Why.
-    pub cause: &'static str,
 }
 
 macro_rules! guards {
-    ($($(#[$doc:meta])+ $guard:ident: $($fault:ident)|+ $(, known at $($innocent:ident)|+: $cause:literal)?;)+) => {
+    ($($(#[$doc:meta])+ $guard:ident: $($fault:ident)|+;)+) => {
         /// A kind of guard.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub enum Guard { $($(#[$doc])+ $guard,)+ }
@@ -89,21 +72,13 @@ macro_rules! guards {
             pub const fn faults(self) -> &'static [Circumstance] {
                 match self { $(Self::$guard => &[$(Circumstance::$fault,)+],)+ }
             }
-
-            const fn known_alarms(self) -> &'static [KnownAlarm] {
-                match self {
-                    $(Self::$guard => &[$(KnownAlarm { circumstances: &[$(Circumstance::$innocent,)+], cause: $cause })?],)+
-                }
-            }
         }
     };
 }
 
 guards! {
     /// A request is refused as `Overloaded`.
-    Shedding: Overload | Delay,
-        known at ExpiredWrite | Retry:
-            "after one refusal, `Shedding` lets every write wait for only a part of its timeout; a retry shares its original's";
+    Shedding: Overload | Delay;
     /// Writes are refused for a lack of space.
     SpaceRefusal: FullDisk;
 
@@ -149,51 +124,28 @@ guards! {
     Interruption: Failover;
 }
 
-/// Why a guard may fire.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Excuse {
-    /// The run contains its fault.
-    Fault,
-    /// It does not, but the table knows the cause.
-    Known(KnownAlarm),
-}
-
 /// A guard has fired without an excuse.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FalseAlarm(pub Guard);
 
 impl Guard {
-    /// Its known false alarm, if it has one.
-    #[must_use]
-    pub const fn known_alarm(self) -> Option<KnownAlarm> {
-        self.known_alarms().first().copied()
-    }
-
     /// Judges a guard that has fired.
     ///
     /// # Errors
     /// If the run `contains` nothing that excuses it.
-    pub fn judge(self, contains: impl Fn(Circumstance) -> bool) -> Result<Excuse, FalseAlarm> {
-        if self.faults().iter().copied().any(&contains) {
-            return Ok(Excuse::Fault);
-        }
-
-        let known = self.known_alarm().filter(|known| known.circumstances.iter().copied().any(&contains));
-        known.map(Excuse::Known).ok_or(FalseAlarm(self))
+    pub fn judge(self, contains: impl Fn(Circumstance) -> bool) -> Result<(), FalseAlarm> {
+        if self.faults().iter().copied().any(contains) { Ok(()) } else { Err(FalseAlarm(self)) }
     }
 }
 
 impl Circumstance {
-    /// What a write that has failed after it `waited` means for its own refusal, and for those of later writes.
+    /// What excuses the refusal of a write that has `waited`.
     ///
     /// A server sheds a command after two fifths of its timeout at the earliest. The rest of the margin is for the clocks of
     /// a follower and its leader.
     #[must_use]
-    pub fn of_failed_write(waited: Duration, timeout: Duration) -> (Option<Self>, Option<Self>) {
-        let own = (waited >= timeout * 3 / 10).then_some(Self::Delay);
-        let later = (waited >= Duration::from_millis(800)).then_some(Self::ExpiredWrite);
-
-        (own, later)
+    pub fn of_failed_write(waited: Duration, timeout: Duration) -> Option<Self> {
+        (waited >= timeout * 3 / 10).then_some(Self::Delay)
     }
 }
 
@@ -211,14 +163,7 @@ mod tests {
     fn only_its_own_fault_excuses_a_guard() {
         let judge = |present| Guard::CloneRejection.judge(|circumstance| circumstance == present);
 
-        assert_eq!(judge(Circumstance::Clone), Ok(Excuse::Fault));
+        assert_eq!(judge(Circumstance::Clone), Ok(()));
         assert_eq!(judge(Circumstance::Restart), Err(FalseAlarm(Guard::CloneRejection)));
-    }
-
-    #[test]
-    fn each_circumstance_of_a_known_alarm_counts() {
-        for present in [Circumstance::ExpiredWrite, Circumstance::Retry] {
-            assert!(matches!(Guard::Shedding.judge(|circumstance| circumstance == present), Ok(Excuse::Known(_))));
-        }
     }
 }
