@@ -3,6 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use tokio_util::task::TaskTracker;
+
 use crate::call::state::ClientState;
 use crate::client::{Client, Shared};
 use crate::config::ClientConfig;
@@ -29,6 +31,7 @@ pub struct ClientBuilder {
     pub(crate) credentials: Option<Credentials>,
     pub(crate) allows_plaintext_passwords: bool,
     pub(crate) is_one_shot: bool,
+    pub(crate) is_relayed: bool,
     /// A server in this process that takes the place of the first endpoint.
     pub(crate) in_process: Option<raft_net::InProcess>,
 }
@@ -46,6 +49,7 @@ impl Client {
             credentials: None,
             allows_plaintext_passwords: false,
             is_one_shot: false,
+            is_relayed: false,
             in_process: None,
         }
     }
@@ -102,18 +106,27 @@ impl ClientBuilder {
         self
     }
 
+    /// Declares that the client acts for the clients of a gateway, and that the server knows that. For `raftd` too.
+    #[doc(hidden)]
+    pub const fn relayed(mut self) -> Self {
+        self.is_relayed = true;
+        self
+    }
+
     /// Creates the client. It does not connect until its first operation.
     ///
     /// # Errors
     /// [`ErrorKind::Invalid`] if the settings cannot work, and [`ErrorKind::Server`] if the operating system provides no
     /// random numbers.
     pub fn build(self) -> Result<Client, Error> {
-        let Self { config, tls, credentials, allows_plaintext_passwords, is_one_shot, in_process } = self;
+        let Self { config, tls, credentials, allows_plaintext_passwords, is_one_shot, is_relayed, in_process } = self;
         let mut seed = [0; 16];
         getrandom::fill(&mut seed).map_err(|error| {
             Error::new(ErrorKind::Server, format!("cannot get random numbers from the operating system: {error}"))
         })?;
-        let state = Arc::new(ClientState::new(config, is_one_shot, u128::from_ne_bytes(seed))?);
+        let mut state = ClientState::new(config, is_one_shot, u128::from_ne_bytes(seed))?;
+        state.is_relayed = is_relayed;
+        let state = Arc::new(state);
         let mut pool = Pool::new(Opener { state: Arc::clone(&state), tls, trusts_network: allows_plaintext_passwords });
         if let Some(server) = in_process {
             let mut routing = state.routing();
@@ -121,9 +134,10 @@ impl ClientBuilder {
             pool.in_process = Some((routing.first(), server));
         }
         Ok(Client {
-            shared: Arc::new(Shared { state, pool, credentials }),
+            shared: Arc::new(Shared { state, pool, credentials, clean_ups: TaskTracker::new() }),
             origin: None,
             outlasts_transfers: false,
+            settles_writes: false,
             first_attempt_limit: None,
             caller_timeout: Duration::MAX,
         })

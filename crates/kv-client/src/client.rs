@@ -9,6 +9,7 @@ use bytes::Bytes;
 use kv_store::api::{RequestBody, Response, ResponseBody};
 use tokio::time::sleep_until;
 use tokio_util::either::Either;
+use tokio_util::task::TaskTracker;
 
 use crate::call::handshake::Greeting;
 use crate::call::request::CallRequest;
@@ -37,6 +38,8 @@ pub struct Client {
     pub(crate) origin: Option<SocketAddr>,
     /// Whether a request or a response that still moves may take longer than the timeout.
     pub(crate) outlasts_transfers: bool,
+    /// Whether a write that is in doubt at its deadline is repeated until its outcome is known.
+    pub(crate) settles_writes: bool,
     /// How long the first server of a call may be silent, if the caller has less time than the timeout.
     pub(crate) first_attempt_limit: Option<Duration>,
     /// How long the client of another protocol waits for which this one acts.
@@ -49,6 +52,8 @@ pub(crate) struct Shared {
     pub(crate) state: Arc<ClientState>,
     pub(crate) pool: Pool,
     pub(crate) credentials: Option<Credentials>,
+    /// The tasks that give back the leases of locks.
+    pub(crate) clean_ups: TaskTracker,
 }
 
 impl Client {
@@ -70,6 +75,21 @@ impl Client {
     #[must_use]
     pub fn within(self, caller_timeout: Duration) -> Self {
         Self { caller_timeout, ..self }
+    }
+
+    /// The same client, whose writes never end in doubt because of an outage. One that is not in the log by its deadline is still
+    /// not applied, but the client asks until it knows that. For a gateway that must undo what it has written.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn settling_writes(self) -> Self {
+        Self { settles_writes: true, ..self }
+    }
+
+    /// Returns how long an operation may take. For a gateway.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn timeout(&self) -> Duration {
+        self.shared.state.config.timeout.min(self.caller_timeout)
     }
 
     /// The same client, whose timeout measures silence: it does not give up a large request or response that still moves over a
@@ -98,8 +118,7 @@ impl Client {
     pub(crate) fn deadline(&self) -> Instant {
         // A timeout beyond the clock's range is as good as one of a year.
         let now = now();
-        let timeout = self.shared.state.config.timeout.min(self.caller_timeout);
-        now.checked_add(timeout).unwrap_or(now + Duration::from_secs(31_536_000))
+        now.checked_add(self.timeout()).unwrap_or(now + Duration::from_secs(31_536_000))
     }
 
     /// The time that a write gets beside the timeout. No client sees it move between the nodes, so that cannot be measured.
@@ -121,7 +140,7 @@ impl Client {
         let has_password = request.has_password();
         // The renewal of a lock cannot wait for a server that is alive but stuck.
         let is_lengthy = request.is_lengthy() && self.first_attempt_limit.is_none();
-        let is_sheddable = request.is_sheddable();
+        let kind = request.kind();
         let mut call = Call::new(request, deadline);
         Box::pin(async move {
             let mut connection: Option<Arc<Connection>> = None;
@@ -162,7 +181,7 @@ impl Client {
                         // A large request may need longer than an attempt, and a retry would double that.
                         let is_lengthy = is_lengthy || payload.len() > LARGE_BYTES;
                         let until = first_attempt_limit.take().map_or(until, |limit| until.min(at + limit));
-                        let limits = Limits { is_lengthy, is_sheddable, ..Limits::new(until.into(), deadline.into()) };
+                        let limits = Limits { is_lengthy, kind, ..Limits::new(until.into(), deadline.into()) };
                         let sent = self.send(connection, body, payload, limits).await;
                         at = now();
                         match sent {
@@ -180,6 +199,7 @@ impl Client {
                         race = Race::new();
                         call.attempt(state, at)
                     }
+                    Action::Finish(Err(error)) if self.settles_writes && error.is_unsettled() => call.settle(state, at),
                     Action::Finish(result) => return result,
                 }
             }

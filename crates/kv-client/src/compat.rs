@@ -57,7 +57,16 @@ impl Client {
     /// Creates a client with TLS and other options. New code uses [`Client::builder`].
     pub fn with_options(config: ClientConfig, options: Options) -> Result<Self, Error> {
         let Options { tls, credentials, is_one_shot, in_process, allows_plaintext_passwords } = options;
-        ClientBuilder { config, tls, credentials, allows_plaintext_passwords, is_one_shot, in_process }.build()
+        ClientBuilder {
+            config,
+            tls,
+            credentials,
+            allows_plaintext_passwords,
+            is_one_shot,
+            is_relayed: false,
+            in_process,
+        }
+        .build()
     }
 }
 

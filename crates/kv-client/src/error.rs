@@ -169,6 +169,25 @@ impl Error {
         self.kind() == ErrorKind::Overloaded && self.refusal().is_none() && !self.maybe_applied
     }
 
+    /// Whether a write is in doubt, and another attempt may learn its outcome.
+    pub(crate) fn is_unsettled(&self) -> bool {
+        self.maybe_applied && self.refusal().is_none() && (self.is_temporary() || self.kind == ErrorKind::NoSpace)
+    }
+
+    /// Whether the same request may succeed later, so that the error says nothing about a lease. For a gateway too.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn is_temporary(&self) -> bool {
+        matches!(
+            self.kind,
+            ErrorKind::Timeout
+                | ErrorKind::NoLeader
+                | ErrorKind::Unavailable
+                | ErrorKind::Overloaded
+                | ErrorKind::SessionExpired
+        )
+    }
+
     /// The part of the message that describes the last attempt, if an outage may be the cause. For `raftctl`; not covered by
     /// the compatibility promise.
     #[doc(hidden)]

@@ -18,11 +18,10 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use kv_store::api::{Consistency, WatchTarget};
-use kv_store::{Comparison, Item, LeaseId, Relation, Revision, Test};
-use tokio::sync::watch;
-use tokio::task::JoinHandle;
-use tokio::time::{Instant, sleep, sleep_until};
+use kv_store::{Comparison, Item, Relation, Revision, Test};
+use tokio::time::{sleep, sleep_until};
 
+use crate::api::kept_lease::{KeptLease, RETRY_PAUSE};
 use crate::api::kv::{GetResponse, SetOptions};
 use crate::api::range::ScanRequest;
 use crate::client::Client;
@@ -30,8 +29,6 @@ use crate::error::{Error, ErrorKind};
 use crate::watch::resume::{Delivery, ResumingWatch};
 use crate::watch::transport::V1;
 
-/// The pause before a waiting client lists the queue again, after a temporary error.
-const RETRY_PAUSE: Duration = Duration::from_millis(20);
 /// The pause before a write is repeated that was refused because of overload.
 const OVERLOAD_PAUSE: Duration = Duration::from_millis(500);
 
@@ -44,18 +41,14 @@ pub struct Lock {
     token: Revision,
 }
 
-/// A lease that a task keeps alive.
-#[derive(Debug)]
-struct KeptLease {
-    id: LeaseId,
-    /// When it expires unless it is renewed, by this machine's clock; `None` once it is lost.
-    expires: watch::Receiver<Option<Instant>>,
-    keeper: JoinHandle<()>,
-}
+/// A lock that its caller does not have yet, or has begun to release. Dropping it gives the lease back, and so the key.
+struct Unheld(Option<Lock>);
 
-impl Drop for KeptLease {
+impl Drop for Unheld {
     fn drop(&mut self) {
-        self.keeper.abort();
+        if let Some(Lock { client, lease, .. }) = self.0.take() {
+            lease.give_back(&client);
+        }
     }
 }
 
@@ -64,18 +57,22 @@ impl Client {
     /// Waits for the lock `name`, as long as it takes. Others can read `value` ([`Client::holder`]): in an election, it names
     /// the leader. The lock is lost if the client does not reach the cluster for `ttl`.
     ///
-    /// Dropping the future leaves the queue within `ttl`.
+    /// An attempt that fails leaves the queue before it returns, and waits up to 30 s for the cluster to confirm that. Dropping the
+    /// future leaves the queue in the background.
     ///
     /// # Errors
     /// [`ErrorKind::NoSuchLease`] if the cluster could not be reached for `ttl` while it waited; otherwise as
     /// [`Client::grant_lease`] and [`Client::set_with`].
     pub async fn lock(&self, name: impl AsRef<[u8]>, value: impl Into<Bytes>, ttl: Duration) -> Result<Lock, Error> {
-        let lock = self.lock_unless(name.as_ref(), value.into(), ttl, std::future::pending()).await?;
-        Ok(lock.expect("it never gives up"))
+        let lock = self.lock_unless(name.as_ref(), value.into(), ttl, std::future::pending()).await;
+        if lock.is_err() {
+            self.finish_clean_ups().await;
+        }
+        Ok(lock?.expect("it never gives up"))
     }
 
-    /// The same, unless `give_up` is ready while another client has the lock. Then it leaves the queue at once, and returns `None`.
-    /// For `raftctl lock`.
+    /// The same, unless `give_up` is ready while another client has the lock. Then it returns `None`. It leaves the queue in the
+    /// background ([`Client::finish_clean_ups`]). For `raftctl lock`.
     #[doc(hidden)]
     pub async fn lock_unless(
         &self,
@@ -88,20 +85,21 @@ impl Client {
         let lease = until_admitted(|| KeptLease::grant(self, ttl), give_up.as_mut()).await?;
 
         let key = [name, format!("/{:016x}", lease.id.0).as_bytes()].concat();
-        let key = Bytes::from(key);
-        let options = SetOptions::on_lease(lease.id).only_if_absent();
-        let claim = || self.set_with(key.clone(), value.clone(), options);
-        let token = until_admitted(claim, give_up.as_mut()).await?.revision;
+        let mut attempt = Unheld(None);
+        let lock = attempt.0.insert(Lock { client: self.clone(), lease, key: key.into(), token: Revision(0) });
 
-        let lock = Lock { client: self.clone(), lease, key, token };
+        let options = SetOptions::on_lease(lock.lease.id).only_if_absent();
+        let claim = || self.set_with(lock.key.clone(), value.clone(), options);
+        lock.token = until_admitted(claim, give_up.as_mut()).await?.revision;
+
         while let Some((before, revision)) = lock.predecessor(name).await? {
             tokio::select! {
                 () = self.wait_for_delete(before, revision.next()) => {}
                 () = lock.lost() => {}
-                () = &mut give_up => return lock.release().await.map(|()| None),
+                () = &mut give_up => return Ok(None),
             }
         }
-        Ok(Some(lock))
+        Ok(attempt.0.take())
     }
 
     /// Returns the key of the client that holds the lock `name`: its value is the holder's, its `create_revision` the token.
@@ -183,7 +181,7 @@ impl Lock {
     /// even if the runtime was blocked meanwhile. `false` says only that the lock is held at this moment.
     #[must_use]
     pub fn is_lost(&self) -> bool {
-        has_expired(*self.lease.expires.borrow(), Instant::now())
+        self.lease.is_lost()
     }
 
     /// Returns once [`Self::is_lost`].
@@ -224,12 +222,18 @@ impl Lock {
     /// Releases the lock at once.
     ///
     /// # Errors
-    /// As [`Client::revoke_lease`]; then the lock is free once its lease expires.
+    /// As [`Client::revoke_lease`]; then the release is repeated in the background, until the lease expires.
     pub async fn release(self) -> Result<(), Error> {
-        match self.client.revoke_lease(self.lease.id).await {
+        let mut unheld = Unheld(None);
+        let lock = unheld.0.insert(self);
+
+        let revoked = match lock.client.revoke_lease(lock.lease.id).await {
             Err(error) if error.kind() != ErrorKind::NoSuchLease => Err(error),
             Ok(_) | Err(_) => Ok(()),
-        }
+        };
+
+        unheld.0.take_if(|lock| revoked.is_ok() || lock.is_lost());
+        revoked
     }
 
     /// The key before its own in the queue, and the revision at which it was there. `None` if its own is the oldest.
@@ -237,7 +241,7 @@ impl Lock {
         let (claims, revision) = loop {
             match self.client.claims(name).await {
                 // While the lease lives, so does its key.
-                Err(error) if is_temporary(&error) && !self.is_lost() => sleep(RETRY_PAUSE).await,
+                Err(error) if error.is_temporary() && !self.is_lost() => sleep(RETRY_PAUSE).await,
                 claims => break claims?,
             }
         };
@@ -262,91 +266,9 @@ impl Client {
     }
 }
 
-/// Whether a lease has expired by this machine's clock, even if the task that renews it could not run.
-fn has_expired(expires: Option<Instant>, now: Instant) -> bool {
-    expires.is_none_or(|expires| expires <= now)
-}
-
-impl KeptLease {
-    async fn grant(client: &Client, ttl: Duration) -> Result<Self, Error> {
-        // The TTL begins at the servers no earlier than the request here.
-        let requested = Instant::now();
-        let id = client.grant_lease(ttl).await?.result.id;
-        let (report, expires) = watch::channel(Some(requested + ttl));
-        let keeper = tokio::spawn(keep_alive(client.clone(), id, ttl, requested, report));
-        Ok(Self { id, expires, keeper })
-    }
-}
-
-/// Renews a lease three times per TTL, until it has expired or must be assumed to have.
-async fn keep_alive(
-    client: Client,
-    id: LeaseId,
-    ttl: Duration,
-    requested: Instant,
-    expires: watch::Sender<Option<Instant>>,
-) {
-    let mut renewed = requested;
-    let mut due = renewed + ttl / 3;
-    loop {
-        sleep_until(due.min(renewed + ttl)).await;
-        let requested = Instant::now();
-        // When the lease expires the lock is lost, whatever is in progress.
-        let left = (renewed + ttl).saturating_duration_since(requested);
-        match tokio::time::timeout(left, renew(&client, id, ttl / 8)).await {
-            Ok(Ok(())) => {
-                renewed = requested;
-                due = renewed + ttl / 3;
-                expires.send_replace(Some(renewed + ttl));
-            }
-            Ok(Err(error)) if is_temporary(&error) && requested < renewed + ttl => {
-                // An election may outlast the client's timeout, and the lease has no time to lose.
-                due = Instant::now() + RETRY_PAUSE;
-            }
-            Ok(Err(_)) | Err(_) => break,
-        }
-    }
-    expires.send_replace(None);
-}
-
-/// Renews a lease once. A leader that is silent for `patience` may have vanished, or only be overloaded. So one request
-/// then looks for its successor, while a second one waits.
-async fn renew(client: &Client, id: LeaseId, patience: Duration) -> Result<(), Error> {
-    let searching = Client { first_attempt_limit: Some(patience), ..client.clone() };
-    let waiting = async {
-        sleep(patience).await;
-        client.keep_alive(id).await
-    };
-
-    tokio::select! {
-        renewal = searching.keep_alive(id) => renewal.map(drop),
-        Ok(_) = waiting => Ok(()),
-    }
-}
-
-/// Whether an error is temporary and says nothing about the lease.
-const fn is_temporary(error: &Error) -> bool {
-    matches!(
-        error.kind(),
-        ErrorKind::Timeout
-            | ErrorKind::NoLeader
-            | ErrorKind::Unavailable
-            | ErrorKind::Overloaded
-            | ErrorKind::SessionExpired
-    )
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    /// As when the runtime was blocked, and the task that renews the lease could not run.
-    #[test]
-    fn lock_is_lost_at_its_expiry_even_without_a_report() {
-        let now = Instant::now();
-        assert!(!has_expired(Some(now + Duration::from_nanos(1)), now));
-        assert!(has_expired(Some(now), now) && has_expired(None, now));
-    }
 
     #[test]
     fn keys_of_other_locks_do_not_count() {

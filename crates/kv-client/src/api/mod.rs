@@ -16,6 +16,7 @@
 
 pub(crate) mod backup;
 pub(crate) mod cluster;
+mod kept_lease;
 pub(crate) mod kv;
 pub(crate) mod lease;
 pub(crate) mod lock;

@@ -38,12 +38,17 @@ use crate::call::request::CallRequest;
 use crate::call::state::ClientState;
 use crate::error::{ConnectionError, Error};
 
+/// No server takes longer for a request.
+const MAX_SETTLING_ATTEMPT: Duration = Duration::from_secs(30);
+
 /// One operation in progress.
 #[derive(Debug)]
 pub struct Call {
     request: CallRequest,
     /// When the caller gives up.
     deadline: Instant,
+    /// Whether its first deadline has passed, and it only asks for the outcome of its write.
+    is_settling: bool,
     /// The server of the attempt in progress.
     address: Arc<str>,
     /// How many endpoints have declined a local read.
@@ -89,7 +94,7 @@ impl Call {
     /// An operation that ends at `deadline` at the latest. Begins with [`Self::attempt`].
     pub fn new(request: CallRequest, deadline: Instant) -> Self {
         let (attempts, backoff) = (Attempts::new(request.is_local()), BACKOFF);
-        Self { request, deadline, address: Arc::default(), skipped: 0, attempts, backoff }
+        Self { request, deadline, is_settling: false, address: Arc::default(), skipped: 0, attempts, backoff }
     }
 
     /// Begins an attempt, if there is time for one.
@@ -183,6 +188,13 @@ impl Call {
         self.follow(client, next, Bytes::new(), now)
     }
 
+    /// Continues a write that has ended in doubt. Its envelope keeps its deadline, so the store either has its reply or refuses it.
+    pub(crate) fn settle(&mut self, client: &ClientState, now: Instant) -> Action {
+        self.is_settling = true;
+        self.deadline = now + client.config.timeout.min(MAX_SETTLING_ATTEMPT);
+        self.pause(client, now)
+    }
+
     /// The driver cannot continue.
     pub(crate) fn fail(&self, error: Error) -> Action {
         Action::Finish(Err(error.in_doubt(self.attempts.in_doubt)))
@@ -202,6 +214,7 @@ impl Call {
                 Action::Finish(Err(self.attempts.timed_out()))
             }
             Next::Retry(target) => self.retry(client, target, now),
+            Next::Renew(_) if self.is_settling => Action::Finish(Err(self.attempts.timed_out())),
             Next::Renew(renewal) => self.renew(client, renewal, now),
         }
     }

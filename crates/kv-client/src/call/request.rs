@@ -6,14 +6,15 @@ use bytes::Bytes;
 use kv_store::api::{Consistency, MemberChange, RequestBody};
 use kv_store::auth::{AuthRequest, Change};
 use kv_store::ops::{self, OpRequest};
-use kv_store::protocol::{AnnexListing, LogRequest, disguise};
+use kv_store::protocol::{AnnexListing, Intent, LogRequest, disguise};
 use kv_store::{Command, MAX_ENVELOPE_BYTES, Query, ReadOptions, Revision};
 use postcard::ser_flavors::Size;
 
 use crate::call::handshake::later;
-use crate::call::session::Ticket;
+use crate::call::session::{MAX_SESSIONS, Ticket};
 use crate::call::state::ClientState;
 use crate::error::{Error, ErrorKind};
+use crate::net::slots::Kind;
 
 /// What a call requests. Each attempt encodes it as a [`kv_store::api::Request`] for the wire.
 #[derive(Debug)]
@@ -102,9 +103,19 @@ impl CallRequest {
         self.is_change()
     }
 
-    /// Whether it is one of the writes that can fill a connection under overload. A renewal must not wait behind those.
-    pub(crate) const fn is_sheddable(&self) -> bool {
-        matches!(self, Self::Write(write) if !matches!(write.content, WriteForm::Command(Command::KeepAlive { .. })))
+    /// What it may wait for on a connection that is full.
+    pub(crate) fn kind(&self) -> Kind {
+        match self {
+            Self::Write(write) => write.content.kind(),
+            Self::Read { .. } | Self::ReadOp(..) | Self::ListAnnex(..) | Self::CopyLog(_) | Self::StateHash { .. } => {
+                Kind::Read
+            }
+            Self::TransferLeadership { .. }
+            | Self::Members
+            | Self::ChangeMembers { .. }
+            | Self::ReadAuth(_)
+            | Self::ChangeAuth(_) => Kind::Control,
+        }
     }
 
     /// About how many bytes a write has; 0 for other requests.
@@ -216,7 +227,8 @@ impl CallRequest {
             Self::TransferLeadership { to } => (RequestBody::TransferLeadership { to: *to }, Bytes::new()),
             Self::ReadAuth(request) => disguise::auth_request(request),
             Self::ChangeAuth(auth) => {
-                let ticket = auth.ticket.take().map_or_else(|| take_ticket(client, deadline, now), Ok)?;
+                let ticket =
+                    auth.ticket.take().map_or_else(|| take_ticket(client, Kind::Control, deadline, now), Ok)?;
                 let session = *auth.ticket.insert(ticket).header();
                 disguise::auth_request(&AuthRequest::Change { session, change: auth.change.clone() })
             }
@@ -262,12 +274,28 @@ impl CallRequest {
     }
 }
 
+impl WriteForm {
+    fn kind(&self) -> Kind {
+        let intent = match self {
+            Self::Command(Command::RevokeLease { .. }) => return Kind::Control,
+            Self::Command(command) => Intent::of_command(command),
+            Self::Op(write) => Intent::of_write(write),
+        };
+
+        match intent {
+            Intent::Renew => Kind::Control,
+            Intent::Release => Kind::Deletion,
+            Intent::Change => Kind::Write,
+        }
+    }
+}
+
 impl SessionWrite {
     fn envelope(&mut self, client: &ClientState, deadline: Instant, now: Instant) -> Result<Bytes, Error> {
         if let Some((_, envelope)) = &self.sealed {
             return Ok(envelope.clone());
         }
-        let ticket = take_ticket(client, deadline, now)?;
+        let ticket = take_ticket(client, self.content.kind(), deadline, now)?;
         let envelope = match &self.content {
             WriteForm::Command(command) => ticket.header().seal(&client.principal, command),
             WriteForm::Op(write) => write.seal(ticket.header(), &client.principal),
@@ -282,8 +310,11 @@ impl SessionWrite {
 }
 
 /// The next sequence of one of the client's sessions.
-fn take_ticket(client: &ClientState, deadline: Instant, now: Instant) -> Result<Ticket, Error> {
+fn take_ticket(client: &ClientState, kind: Kind, deadline: Instant, now: Instant) -> Result<Ticket, Error> {
     let time = client.cluster().time(now);
     let deadline = later(time, deadline.saturating_duration_since(now));
-    client.sessions.begin(time, deadline, || client.draw_client_id())
+
+    // The limit is for a program's own flood of writes, and must stop neither its renewals nor the other clients of a gateway.
+    let max_sessions = if kind == Kind::Write && !client.is_relayed { MAX_SESSIONS } else { usize::MAX };
+    client.sessions.begin(time, deadline, max_sessions, || client.draw_client_id())
 }

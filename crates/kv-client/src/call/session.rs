@@ -23,8 +23,8 @@ use crate::error::{Error, ErrorKind};
 /// How far a session's newest write may be from its lowest one without a response: half of the replies the store keeps.
 const MAX_SPREAD: u64 = 512;
 
-/// The most sessions a client has at a time. Each but the last waits for a slow write.
-const MAX_SESSIONS: usize = 16;
+/// The most sessions that the ordinary writes of a program open. Each but the last waits for a slow write.
+pub(crate) const MAX_SESSIONS: usize = 16;
 
 /// The sessions of a client.
 #[derive(Clone, Debug, Default)]
@@ -61,14 +61,20 @@ impl Sessions {
     /// under the ID that `draw` returns, if there is no usable one.
     ///
     /// # Errors
-    /// [`ErrorKind::Overloaded`] if too many writes wait for their responses.
-    pub(crate) fn begin(&self, now: Stamp, deadline: Stamp, draw: impl FnOnce() -> ClientId) -> Result<Ticket, Error> {
+    /// [`ErrorKind::Overloaded`] if `max_sessions` are full of writes that wait for their responses.
+    pub(crate) fn begin(
+        &self,
+        now: Stamp,
+        deadline: Stamp,
+        max_sessions: usize,
+        draw: impl FnOnce() -> ClientId,
+    ) -> Result<Ticket, Error> {
         if self.end_with_each_write {
             return Ok(Ticket { header: SessionHeader::only(draw(), now, deadline), sessions: self.clone() });
         }
         let mut live = self.lock();
         live.retain(|session| !session.was_idle_too_long(now));
-        let is_full = live.len() >= MAX_SESSIONS;
+        let is_full = live.len() >= max_sessions;
         let header = match live.iter_mut().find(|session| session.spread() < MAX_SPREAD) {
             Some(session) => session.next(now, deadline),
             None if is_full => {
@@ -146,7 +152,7 @@ mod tests {
     const WINDOW: u64 = kv_store::SESSION_WINDOW_NS;
 
     fn begin(sessions: &Sessions, now: u64, id: u64) -> Ticket {
-        sessions.begin(Stamp(now), Stamp(now + 5), || ClientId(id)).unwrap()
+        sessions.begin(Stamp(now), Stamp(now + 5), MAX_SESSIONS, || ClientId(id)).unwrap()
     }
 
     fn place(ticket: &Ticket) -> (u64, u64, u64) {
@@ -227,9 +233,9 @@ mod tests {
         let sessions = Sessions::default();
         let most = MAX_SPREAD * MAX_SESSIONS as u64;
         let tickets: Vec<Ticket> = (0..most).map(|id| begin(&sessions, 0, id)).collect();
-        let refused = sessions.begin(Stamp(0), Stamp(1), || ClientId(1)).unwrap_err();
+        let refused = sessions.begin(Stamp(0), Stamp(1), MAX_SESSIONS, || ClientId(1)).unwrap_err();
         assert_eq!((refused.kind(), refused.maybe_applied()), (ErrorKind::Overloaded, false));
         drop(tickets);
-        assert!(sessions.begin(Stamp(0), Stamp(1), || ClientId(1)).is_ok());
+        assert!(sessions.begin(Stamp(0), Stamp(1), MAX_SESSIONS, || ClientId(1)).is_ok());
     }
 }

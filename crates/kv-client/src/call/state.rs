@@ -22,6 +22,8 @@ pub struct ClientState {
     pub(crate) config: ClientConfig,
     pub(crate) principal: Principal,
     pub(crate) sessions: Sessions,
+    /// Whether it belongs to a gateway, and writes for many clients.
+    pub(crate) is_relayed: bool,
     cluster: Arc<KnownCluster>,
     routing: Mutex<Routing>,
     /// The newest revision in any response: local reads never go behind it.
@@ -41,6 +43,7 @@ impl ClientState {
         Ok(Self {
             principal,
             sessions: if is_one_shot { Sessions::of_one_write_each() } else { Sessions::default() },
+            is_relayed: false,
             cluster: Arc::default(),
             routing: Mutex::new(Routing::new(&config.endpoints)),
             seen: AtomicU64::new(0),

@@ -18,12 +18,13 @@ use tokio::sync::{Mutex, Semaphore, SemaphorePermit, mpsc, oneshot};
 use tokio::time::{Instant, MissedTickBehavior, interval_at, timeout_at};
 use tokio_util::codec::Decoder;
 
-use crate::config::{MAX_FRAME_BYTES, MAX_IN_FLIGHT};
+use crate::config::MAX_FRAME_BYTES;
 use crate::error::ConnectionError;
 use crate::net::feed::{FeedReceiver, WatchMessage, feed};
 pub(crate) use crate::net::in_flight::Awaited;
 use crate::net::in_flight::{InFlight, MAX_UNSENT_BYTES, Waiter, request_frame};
 use crate::net::silence::{CHECK_INTERVAL, Silence, Traffic, Verdict};
+use crate::net::slots::{Kind, Slots};
 use crate::net::wait::{Limits, Wait};
 
 /// A request of more bytes than this may be in flight for longer than a response takes.
@@ -33,8 +34,8 @@ pub(crate) const LARGE_BYTES: usize = 16 << 10;
 /// to the leader, and from there to a majority.
 const REQUEST_ROUND_TRIPS: u32 = 3;
 
-/// The room that writes leave on a connection for renewals, reads and probes.
-const RESERVED_SLOTS: usize = 32;
+/// A write waits for a slot until so much of its time is left, or half of it. With less, it would only end in doubt.
+const LEAST_TIME_OF_WRITE: Duration = Duration::from_secs(1);
 
 /// What a connection is for. Requests do not share one with watches: their responses would wait behind the events.
 #[derive(Debug)]
@@ -53,10 +54,9 @@ pub(crate) struct Connection {
     pub(crate) round_trip: Duration,
     /// How many of the bytes written to the socket are not those of requests: the handshake, and what TLS adds.
     overhead_bytes: Arc<AtomicU64>,
-    /// One permit per request in flight.
-    slots: Semaphore,
-    /// A sheddable write needs one of these too.
-    write_slots: Semaphore,
+    slots: Slots,
+    /// Whether it belongs to a gateway in the server's process.
+    is_relayed: bool,
     in_flight: Arc<InFlight>,
     tasks: [tokio::task::AbortHandle; 2],
     /// Whether it is encrypted or stays on this machine, so that it may carry a password.
@@ -70,7 +70,7 @@ pub(crate) struct Connection {
 
 impl Connection {
     /// Starts the tasks of a connection whose handshake is done.
-    pub(crate) fn start(framed: StreamConnection, purpose: Purpose, round_trip: Duration) -> Self {
+    pub(crate) fn start(framed: StreamConnection, purpose: Purpose, round_trip: Duration, is_relayed: bool) -> Self {
         let parts = framed.into_parts();
         let socket = parts.io.socket().clone();
         // A server may be slow to read, and respond all the same.
@@ -83,16 +83,14 @@ impl Connection {
         let writer =
             tokio::spawn(write_requests(writing, socket.clone(), Arc::clone(&overhead_bytes), Arc::clone(&in_flight)));
         let tasks = [reader.abort_handle(), writer.abort_handle()];
-        let slots = Semaphore::new(MAX_IN_FLIGHT);
-        let write_slots = Semaphore::new(MAX_IN_FLIGHT - RESERVED_SLOTS);
         let is_confidential = socket.peer_address().is_some_and(|address| address.ip().to_canonical().is_loopback());
         let (logins, last_denial) = Default::default();
         Self {
             socket,
             round_trip,
             overhead_bytes,
-            slots,
-            write_slots,
+            slots: Slots::new(is_relayed),
+            is_relayed,
             in_flight,
             tasks,
             is_confidential,
@@ -120,40 +118,55 @@ impl Connection {
         origin: Option<&SocketAddr>,
         mut limits: Limits,
     ) -> Result<(Response, Bytes), ConnectionError> {
-        let _write_slot = match limits.is_sheddable.then(|| self.write_slots.try_acquire()) {
-            Some(Ok(slot)) => Some(slot),
-            Some(Err(_)) => Some(Box::pin(self.wait_for_write_slot(&mut limits)).await?),
+        let _slot_of_kind = match self.slots.of(limits.kind).map(|slots| (slots, slots.try_acquire())) {
+            Some((_, Ok(slot))) => Some(slot),
+            Some((slots, Err(_))) => Some(Box::pin(self.wait_for_slot(slots, &mut limits)).await?),
             None => None,
         };
 
         let until = limits.until;
-        let _slot = match self.slots.try_acquire() {
+        let _slot = match self.slots.all.try_acquire() {
             Ok(slot) => slot,
-            Err(_) => match Box::pin(timeout_at(until, self.slots.acquire())).await {
+            Err(_) => match Box::pin(timeout_at(until, self.slots.all.acquire())).await {
                 Ok(Ok(slot)) => slot,
                 Ok(Err(_)) | Err(_) => return Err(ConnectionError::NotSent),
             },
         };
+
         let (sender, mut receiver) = oneshot::channel();
-        let request = self.in_flight.enter_request(sender)?;
-        let now = Instant::now();
+        let mut request = self.in_flight.enter_request(sender)?;
         let upload_end = {
-            let frame = request_frame(request.id, body.clone(), payload.clone(), limits.of_server(now), origin);
-            let end = self.in_flight.send(&frame, until).await?;
+            let timeout = limits.of_server(Instant::now());
+            let frame = request_frame(request.id, body.clone(), payload.clone(), timeout, origin);
+            let end = match limits.kind {
+                Kind::Control => self.in_flight.send_at_once(&frame)?,
+                Kind::Write | Kind::Deletion | Kind::Read => self.in_flight.send(&frame, until).await?,
+            };
             (frame.size_bytes() > LARGE_BYTES).then_some(end)
         };
+
+        if self.is_relayed && limits.kind == Kind::Write {
+            request.withdraw_if_dropped(origin);
+        }
         self.wait_for(&mut receiver, upload_end, limits).await
     }
 
-    /// Waits while the server is alive, but for half of the time at most: with less, the write would only end in doubt.
-    async fn wait_for_write_slot(&self, limits: &mut Limits) -> Result<SemaphorePermit<'_>, ConnectionError> {
+    /// Waits while the server is alive.
+    async fn wait_for_slot<'a>(
+        &self,
+        slots: &'a Semaphore,
+        limits: &mut Limits,
+    ) -> Result<SemaphorePermit<'a>, ConnectionError> {
         let began = Instant::now();
-        let halfway = began + limits.deadline.saturating_duration_since(began) / 2;
+        let left = limits.deadline.saturating_duration_since(began);
+        let needed = if limits.kind == Kind::Write { LEAST_TIME_OF_WRITE.min(left / 2) } else { Duration::ZERO };
+        let too_late = limits.deadline - needed;
+
         let mut wait = Wait::new(Limits::new(limits.until, limits.deadline), began, self.traffic(None));
-        let mut slot = std::pin::pin!(self.write_slots.acquire());
+        let mut slot = std::pin::pin!(slots.acquire());
 
         loop {
-            if let Ok(slot) = timeout_at(wait.next_check(Instant::now()).min(halfway), &mut slot).await {
+            if let Ok(slot) = timeout_at(wait.next_check(Instant::now()).min(too_late), &mut slot).await {
                 *limits = limits.extended(began.elapsed());
                 return slot.map_err(|_| ConnectionError::NotSent);
             }
@@ -162,7 +175,7 @@ impl Connection {
             if wait.is_over(now, self.traffic(None)) {
                 return Err(ConnectionError::NotSent);
             }
-            if now >= halfway {
+            if now >= too_late {
                 return Err(ConnectionError::Busy);
             }
         }

@@ -243,7 +243,7 @@ mod tests {
         let accepting = async { accept(listener.accept().await.unwrap().0, &limits, |_| Ok(welcome)).await };
         let nothing = raft_net::Announcement::default();
         let (opened, accepted) = tokio::join!(dialer.open(None, &hello, &nothing, PATIENCE, 1 << 20), accepting);
-        (Connection::start(opened.unwrap().0, Purpose::Requests, Duration::ZERO), accepted.unwrap().0)
+        (Connection::start(opened.unwrap().0, Purpose::Requests, Duration::ZERO, false), accepted.unwrap().0)
     }
 
     /// Responds to the first request.

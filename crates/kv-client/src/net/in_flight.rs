@@ -82,11 +82,29 @@ pub(crate) enum Waiter {
 pub(crate) struct PendingRequest<'a> {
     pub(crate) id: u64,
     in_flight: &'a InFlight,
+    must_withdraw: bool,
+    origin: Option<&'a SocketAddr>,
+}
+
+impl<'a> PendingRequest<'a> {
+    /// If this is dropped without a response, the server is asked to leave the write of this client undone.
+    pub(crate) const fn withdraw_if_dropped(&mut self, origin: Option<&'a SocketAddr>) {
+        self.must_withdraw = true;
+        self.origin = origin;
+    }
 }
 
 impl Drop for PendingRequest<'_> {
     fn drop(&mut self) {
-        self.in_flight.lock().waiters.remove(&self.id);
+        let is_unanswered = self.in_flight.lock().waiters.remove(&self.id).is_some();
+        if !is_unanswered || !self.must_withdraw {
+            return;
+        }
+
+        let id = self.in_flight.lock().take_id();
+        let frame = request_frame(id, RequestBody::Unwatch { id: self.id }, Bytes::new(), UNWATCH_TIMEOUT, self.origin);
+        // The connection may be closed.
+        let _ = self.in_flight.send_at_once(&frame);
     }
 }
 
@@ -101,7 +119,7 @@ impl InFlight {
         response: oneshot::Sender<(Response, Bytes)>,
     ) -> Result<PendingRequest<'_>, ConnectionError> {
         let id = self.enter(Waiter::Response(response)).ok_or(ConnectionError::NotSent)?;
-        Ok(PendingRequest { id, in_flight: self })
+        Ok(PendingRequest { id, in_flight: self, must_withdraw: false, origin: None })
     }
 
     /// Enters a request or a watch and returns its ID; `None` if the connection is closed, or has no room for one more watch.
@@ -146,13 +164,23 @@ impl InFlight {
 
     /// The same at once; `None` if there is no room.
     fn try_send(&self, frame: &Frame) -> Result<Option<u64>, ConnectionError> {
-        let mut state = self.lock();
+        let state = self.lock();
+        if state.closed.is_none() && state.unsent.len() >= MAX_UNSENT_BYTES {
+            return Ok(None);
+        }
+        self.append(state, frame).map(Some)
+    }
+
+    /// Queues a small frame even without room, since it must not wait behind all those that wait for room.
+    pub(crate) fn send_at_once(&self, frame: &Frame) -> Result<u64, ConnectionError> {
+        self.append(self.lock(), frame)
+    }
+
+    fn append(&self, mut state: MutexGuard<'_, State>, frame: &Frame) -> Result<u64, ConnectionError> {
         if state.closed.is_some() {
             return Err(ConnectionError::NotSent);
         }
-        if state.unsent.len() >= MAX_UNSENT_BYTES {
-            return Ok(None);
-        }
+
         let is_first = state.unsent.is_empty();
         if let Err(error) = frame.encode(&mut state.unsent, MAX_FRAME_BYTES) {
             drop(state);
@@ -163,7 +191,7 @@ impl InFlight {
         if is_first {
             self.unsent.notify_one();
         }
-        Ok(Some(state.total_bytes))
+        Ok(state.total_bytes)
     }
 
     /// Returns all that waits for the socket, once there is something. Uses the memory of `sent` for what comes next.

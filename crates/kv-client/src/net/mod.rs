@@ -20,5 +20,6 @@ mod opening;
 pub(crate) mod pool;
 pub(crate) mod race;
 mod silence;
+pub(crate) mod slots;
 pub(crate) mod tls;
 pub(crate) mod wait;

@@ -114,7 +114,7 @@ impl Opener {
         let round_trip = milestones.round_trip().min(rest);
         // The kernel's figure does not depend on how busy this process is.
         let distance = framed.get_ref().socket().shortest_round_trip().unwrap_or(round_trip);
-        let mut connection = Connection::start(framed, purpose, round_trip);
+        let mut connection = Connection::start(framed, purpose, round_trip, self.state.is_relayed);
         connection.is_confidential |= self.tls.is_some() || self.trusts_network || dialer.is_direct();
         let greeting = self.state.cluster().handle_welcome(dialer.address(), &welcome, Instant::now().into_std())?;
         // A call that could not wait for this has reported the server as unreachable.

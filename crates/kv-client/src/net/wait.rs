@@ -5,6 +5,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use crate::net::silence::Traffic;
+use crate::net::slots::Kind;
 
 /// A transfer is in progress if more than this moves between two checks. Probes and errors are smaller.
 const TRANSFER_BYTES: u64 = 1 << 10;
@@ -19,15 +20,14 @@ pub(crate) struct Limits {
     /// Whether the server has until the deadline, as long as it responds to probes. Otherwise it has until `until`. This is
     /// for requests that a retry would only slow down.
     pub(crate) is_lengthy: bool,
-    /// Whether it leaves some room on its connection to other requests, and is refused if it waits too long for its own.
-    pub(crate) is_sheddable: bool,
+    pub(crate) kind: Kind,
     /// Whether the deadline moves while data does.
     pub(crate) outlasts_transfers: bool,
 }
 
 impl Limits {
     pub(crate) const fn new(until: Instant, deadline: Instant) -> Self {
-        Self { until, deadline, is_lengthy: false, is_sheddable: false, outlasts_transfers: false }
+        Self { until, deadline, is_lengthy: false, kind: Kind::Control, outlasts_transfers: false }
     }
 
     /// Those of a request that is not retried.

@@ -137,6 +137,10 @@ impl Server {
         self.shared.script.lock().unwrap().extend(reactions);
     }
 
+    pub(crate) fn clear_script(&self) {
+        self.shared.script.lock().unwrap().clear();
+    }
+
     pub(crate) fn tell_time(&self, nanoseconds: u64) {
         self.shared.told_ns.lock().unwrap().push_back(nanoseconds);
     }

@@ -92,6 +92,15 @@ impl Locked {
         lock.ok_or_else(|| CommandError::new(FailureKind::Timeout, format!("{reason}; the command did not run")))
     }
 
+    async fn run_locked(&self, session: &Session, signals: &mut Signals) -> Result<Ended, CommandError> {
+        let lock = self.acquire(session, signals).await?;
+        let ended = self.supervise(&lock, signals).await;
+
+        // If this fails, it is repeated in the background.
+        let _ = lock.release().await;
+        ended
+    }
+
     async fn supervise(&self, lock: &Lock, signals: &mut Signals) -> Result<Ended, CommandError> {
         let mut command = guard::guarded(&self.program, &self.arguments);
         command.env("RAFTCTL_LOCK_TOKEN", lock.token().to_string());
@@ -131,10 +140,16 @@ impl Command for Locked {
     async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Ended, CommandError> {
         let failed = |error| CommandError::new(FailureKind::Server, format!("cannot receive signals: {error}"));
         let mut signals = Signals::listen().map_err(failed)?;
-        let lock = self.acquire(session, &mut signals).await?;
-        let ended = self.supervise(&lock, &mut signals).await;
-        // If this fails, the lock is free once its TTL is over.
-        let _ = lock.release().await;
+        let ended = self.run_locked(session, &mut signals).await;
+
+        // Otherwise the next client would wait for the whole TTL.
+        let mut progress = Progress::begin();
+        progress.show(&format!("giving back the lock {}", printable(&self.name)));
+        tokio::select! {
+            biased;
+            () = session.client().finish_clean_ups() => {}
+            () = signals.interruption() => {}
+        }
         ended
     }
 

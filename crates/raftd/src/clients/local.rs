@@ -128,7 +128,7 @@ impl LocalClients {
     ) -> Result<ClientBuilder, LocalClientError> {
         let slot = Arc::clone(&self.slots).try_acquire_owned().map_err(|_| self.full())?;
         caller.is_relayed = true;
-        let builder = self.builder(caller, slot_of_its_kind.into_iter().chain([slot]).collect());
+        let builder = self.builder(caller, slot_of_its_kind.into_iter().chain([slot]).collect()).relayed();
         Ok(match credentials {
             Some(credentials) => builder.credentials(credentials),
             None => builder,
