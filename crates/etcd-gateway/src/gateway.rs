@@ -18,7 +18,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::memory::{Account, Pool};
 use crate::meter::{Meter, Observer};
-use crate::node::{Caller, Connect, Identity, LocalNode};
+use crate::node::{Caller, Connect, Identity, LocalNode, Origin};
 use crate::reading::long::WithReads;
 use crate::serve::{Answer, Call, auth, election, health, kv, lease, maintenance, members, snapshot, watch};
 use crate::translate::auth::names_a_user;
@@ -38,7 +38,7 @@ pub struct Gateway {
 /// What the calls on one HTTP connection share: their [`Caller`], and their budget of memory.
 #[derive(Debug)]
 pub struct Connection {
-    caller: Arc<Caller>,
+    origin: Arc<Origin>,
     pub(crate) account: Arc<Account>,
     stopping: CancellationToken,
 }
@@ -116,7 +116,7 @@ impl Gateway {
 
     /// The state of a new connection. Its streams end once `stopping` is cancelled.
     pub fn connection(&self, caller: Caller, stopping: CancellationToken) -> Connection {
-        Connection { caller: Arc::new(caller), account: Account::new(&self.pool), stopping }
+        Connection { origin: self.node.origin(caller), account: Account::new(&self.pool), stopping }
     }
 
     /// Responds to a request for which [`is_call`] holds. A stream continues in a task of its own.
@@ -162,7 +162,7 @@ impl Gateway {
         body: RequestBody,
         connection: &Connection,
     ) -> Result<Response<ResponseBody>, Status> {
-        let (Connection { caller, account, .. }, encoding) = (connection, Encoding::of(request));
+        let (Connection { origin, account, .. }, encoding) = (connection, Encoding::of(request));
         let (method, needs_leader) = (method_of(request)?, needs_leader(request));
         let mut requests = RequestStream::new(encoding, body, account)?;
         if encoding == Encoding::Json && may_be_half_duplex(request) {
@@ -174,12 +174,12 @@ impl Gateway {
             identity: if method == Method::Authenticate {
                 Identity::Anonymous
             } else {
-                identity(request, caller, &self.node)?
+                identity(request, &origin.caller, &self.node)?
             },
             view: self.node.view().await?,
             timeout: crate::deadline::timeout_of(request),
             node: Arc::clone(&self.node),
-            caller: Arc::clone(caller),
+            origin: Arc::clone(origin),
             account: Arc::clone(account),
         };
         if needs_leader && !call.view.has_leader {

@@ -25,6 +25,7 @@
 //! | `meter` | when a call counts in the metrics |
 //! | `snapshot` | how the state becomes a snapshot of etcd, and the reverse |
 
+mod allowance;
 mod deadline;
 mod gateway;
 mod memory;

@@ -14,6 +14,7 @@ use raft_net::Workers;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 use tokio::time::Instant;
 
+use crate::allowance::{Allowance, Total};
 use crate::reading::remainders::Remainders;
 use crate::translate::{auth, errors, number};
 
@@ -29,8 +30,10 @@ const MAX_OPENING: usize = 64;
 const ETCD_ELECTION_TIMEOUT: Duration = Duration::from_secs(1);
 /// A stream that needs a leader checks once per election timeout that there is one. As in etcd, so many checks in a row may find none.
 const LEADER_CHECKS: u32 = 3;
-/// How many leases all streams together renew at a time. It leaves most of a shared client's writes to other calls.
-const MAX_RENEWING: usize = 1_024;
+/// How many leases all connections together renew at a time.
+const MAX_RENEWING: usize = 2_048;
+/// How many bytes of large writes they have at the node. That is three quarters of what it takes.
+const MAX_WRITING_BYTES: usize = 48 << 20;
 /// How many bytes of large revisions all watches in JSON together join into single chunks at a time.
 const MAX_JOINING_BYTES: usize = 48 << 20;
 
@@ -60,6 +63,16 @@ pub(crate) enum Identity {
     Owner,
 }
 
+/// One connection, and what it may have in progress at the node.
+#[derive(Debug)]
+pub(crate) struct Origin {
+    pub(crate) caller: Caller,
+    /// In leases.
+    pub(crate) renewals: Arc<Allowance>,
+    /// In bytes.
+    pub(crate) writes: Arc<Allowance>,
+}
+
 /// What each response says of the node.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct NodeView {
@@ -79,7 +92,8 @@ pub(crate) struct LocalNode {
     connect: Connect,
     stream_slots: Arc<Semaphore>,
     opening: Semaphore,
-    renewal_slots: Arc<Semaphore>,
+    renewing: Arc<Total>,
+    writing: Arc<Total>,
     joining: Arc<Semaphore>,
     /// With the time of their last use. Each thread has its own, as a connection belongs to the runtime that opened it.
     shared: Mutex<HashMap<(ThreadId, Identity), (Client, Instant)>>,
@@ -109,7 +123,8 @@ impl LocalNode {
             connect,
             stream_slots,
             opening: Semaphore::new(MAX_OPENING),
-            renewal_slots: Arc::new(Semaphore::new(MAX_RENEWING)),
+            renewing: Total::new(MAX_RENEWING),
+            writing: Total::new(MAX_WRITING_BYTES),
             joining: Arc::new(Semaphore::new(MAX_JOINING_BYTES)),
             shared: Mutex::default(),
             view: Mutex::default(),
@@ -186,9 +201,8 @@ impl LocalNode {
         self.opening.acquire().await.expect("it is never closed")
     }
 
-    /// Waits for room to renew a lease. Streams take turns, so busy ones are slowed down and starve no other.
-    pub(crate) async fn renewal_slot(&self) -> OwnedSemaphorePermit {
-        Arc::clone(&self.renewal_slots).acquire_owned().await.expect("the semaphore is never closed")
+    pub(crate) fn origin(&self, caller: Caller) -> Arc<Origin> {
+        Arc::new(Origin { caller, renewals: Allowance::of(&self.renewing), writes: Allowance::of(&self.writing) })
     }
 
     /// Waits for room to join a response of this size in memory.

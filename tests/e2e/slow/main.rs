@@ -28,6 +28,7 @@ mod life;
 mod local_cluster;
 mod local_cluster_controls;
 mod network;
+mod one_queue;
 mod porcupine;
 mod prometheus;
 mod redis_exporter;

@@ -19,7 +19,7 @@ pub(crate) async fn authenticate(call: Call, Login { name, password }: Login) ->
     }
     let credentials = Credentials::new(name.clone(), confidential(&call, password)?.ok_or(errors::AUTH_FAILED)?);
     // Any request logs in first.
-    let verdict = call.node.client_with(&call.caller, Some(credentials.clone()))?.auth_status().await;
+    let verdict = call.node.client_with(&call.origin.caller, Some(credentials.clone()))?.auth_status().await;
     verdict.map_err(|error| if error.is_denied() { errors::AUTH_FAILED } else { errors::of(error) })?;
     let token = auth::token(&name, &credentials.token().ok_or(errors::AUTH_NOT_ENABLED)?);
     Ok(AuthenticateResponse { header: call.present_header().await?, token })
@@ -166,7 +166,7 @@ fn confidential(call: &Call, password: String) -> Result<Option<Password>, Statu
     if password.is_empty() {
         return Ok(None);
     }
-    if !call.node.takes_secrets_from(&call.caller) {
+    if !call.node.takes_secrets_from(&call.origin.caller) {
         return Err(errors::NOT_CONFIDENTIAL);
     }
     Password::new(password).map(Some).map_err(|error| Status::new(Code::InvalidArgument, error.to_string()))

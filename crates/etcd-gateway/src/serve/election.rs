@@ -1,6 +1,7 @@
 //! The services `Lock` and `Election`, for clients that do not build them from transactions themselves.
 //! [`queue`] has the keys and their rules.
 
+use std::borrow::Cow;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -9,18 +10,21 @@ use etcd_api::{
     ProclaimRequest, Status, UnlockRequest,
 };
 use kv_client::{
-    Client, Compare, Consistency, Get, KeyValue, Keys, KeysNotice, KeysWatch, KeysWatchRequest, LeaseId, Op, OpResult,
-    Put, PutLease, Relation, Revision, Test, Txn,
+    Client, Compare, Consistency, Get, KeyValue, Keys, KeysNotice, KeysWatch, KeysWatchRequest, Op, OpResult, Put,
+    PutLease, Relation, Revision, Test, Txn,
 };
-use tokio::sync::oneshot;
 
 use super::Call;
-use crate::translate::queue::{self, Place};
+use super::lease::lasting_identity;
+use crate::translate::queue::{self, Contender, Step};
 use crate::translate::{errors, item_bytes, key_value, lease_id, lease_number, number, revision};
 use crate::transport::{RequestStream, Sink};
 
 /// The TTL of the lease of a contender that names none, as in etcd.
 const DEFAULT_TTL: Duration = Duration::from_secs(60);
+
+/// The key of a waiting call was deleted.
+const EXPIRED: Status = Status { code: Code::Unknown, message: Cow::Borrowed("mutex: session is expired") };
 
 pub(crate) async fn lock(call: Call, request: CampaignRequest) -> Result<LockResponse, Status> {
     let CampaignResponse { header, leader } = campaign(call, request).await?;
@@ -34,58 +38,124 @@ pub(crate) async fn unlock(call: Call, request: UnlockRequest) -> Result<HeaderR
 
 /// Returns once the caller leads. If it stops waiting, it is no contender any more.
 pub(crate) async fn campaign(call: Call, request: CampaignRequest) -> Result<CampaignResponse, Status> {
-    let (client, CampaignRequest { name, lease, value }) = (call.client().await?, request);
+    let CampaignRequest { name, lease, value } = request;
     let lease = match lease_id(lease) {
         Some(lease) => lease,
-        None => client.grant_lease_with_id(None, DEFAULT_TTL).await.map_err(|error| call.failure(error))?.result.id,
+        None => {
+            let granted = call.client().await?.grant_lease_with_id(None, DEFAULT_TTL).await;
+            granted.map_err(|error| call.failure(error))?.result.id
+        }
     };
-    let mut contender = Contender::join(&call, client, &name, lease, value).await?;
-    let mut slot = None;
-    loop {
-        let (contenders, at) = call.patiently(|| contenders(&call, &name, None)).await?;
-        let Some(ahead) = contender.place.predecessor(&contenders)? else {
-            contender.withdrawal = None;
-            let (key, rev) = (contender.place.key.clone(), number(contender.place.created.0));
-            let leader = Some(LeaderKey { name, key, rev, lease: lease_number(lease) });
-            return Ok(CampaignResponse { header: call.header(at), leader });
-        };
-        slot = Some(slot.map_or_else(|| call.node.stream_slot(), Ok)?);
-        let wait = || async { next_change(&call, &mut watch(&call, Keys::Key(ahead.key.clone()), at).await?).await };
-        // Without the history it reads the queue again, as after a change.
-        match call.patiently(wait).await {
-            Err(status) if status != errors::COMPACTED => return Err(status),
-            Ok(_) | Err(_) => {}
-        }
-    }
+
+    let contender = Contender::new(name.clone(), lease, value);
+    let key = contender.key.clone();
+    let (created, at) = Attempt { call: call.clone(), contender }.join().await?.wait_until_first(&name).await?;
+
+    let leader = Some(LeaderKey { name, key, rev: number(created.0), lease: lease_number(lease) });
+    Ok(CampaignResponse { header: call.header(at), leader })
 }
 
-/// A call that has written its key. Dropping it leaves the queue, unless the withdrawal was taken away.
-struct Contender {
-    place: Place,
-    withdrawal: Option<(Client, Op)>,
+/// A call that has not succeeded yet. Dropping it leaves the queue.
+struct Attempt {
+    call: Call,
+    contender: Contender,
 }
 
-impl Contender {
-    /// After a failure nothing is known, and so nothing is undone: the key, if there is one, ends with its lease.
-    async fn join(call: &Call, client: Client, name: &Bytes, lease: LeaseId, value: Bytes) -> Result<Self, Status> {
-        let (name, (report, joined)) = (name.clone(), oneshot::channel());
-        // In a task of its own, so that a call that is cancelled meanwhile still learns its place, and leaves it.
-        tokio::spawn(async move {
-            let written = client.execute(queue::entry(&name, lease, value)).await;
-            let contender = |place: Place| Self { withdrawal: Some((client, place.withdrawal(&name))), place };
-            drop(report.send(written.map(|written| Place::of(&written.results).map(contender))));
+impl Attempt {
+    /// A task of its own writes the key. So a call that is cancelled or times out still learns whether it has one, and deletes it.
+    async fn join(mut self) -> Result<Self, Status> {
+        let client = self.call.client().await?.settling_writes();
+        let timeout = client.timeout();
+
+        let joining = tokio::spawn(async move {
+            let written = client.execute(self.contender.entry()).await.map_err(|error| self.call.failure(error))?;
+            if has_succeeded(&written.results) {
+                self.contender.note_created(written.revision);
+            }
+            Ok(self)
         });
-        let joined = joined.await.map_err(|_| errors::STOPPED)?.map_err(|error| call.failure(error))?;
-        joined.ok_or(errors::FOREIGN_RESULTS)
+
+        let joined = tokio::time::timeout(timeout, joining).await.map_err(|_| errors::TIMEOUT)?;
+        joined.map_err(|_| errors::STOPPED)?
+    }
+
+    /// Returns the revision that has created its key, and one at which that is the first.
+    async fn wait_until_first(mut self, name: &[u8]) -> Result<(Revision, Revision), Status> {
+        let call = &self.call.clone();
+        let mut slot = None;
+
+        loop {
+            let (contenders, at) = call.patiently(|| contenders(call, name, None)).await?;
+
+            match self.contender.advance(&contenders) {
+                Step::Succeed(created) => return Ok((created, at)),
+                Step::Claim(created) => {
+                    let claimed = call.client().await?.execute(self.contender.claim(created)).await;
+                    let claimed = claimed.map_err(|error| call.failure(error))?;
+                    if has_succeeded(&claimed.results) {
+                        return Ok((created, claimed.revision));
+                    }
+                }
+                Step::Wait { ahead, is_guest } => {
+                    slot = Some(slot.map_or_else(|| call.node.stream_slot(), Ok)?);
+                    let own = is_guest.then_some(&self.contender.key);
+
+                    // Without the history it reads the queue again, as after a change.
+                    match call.patiently(|| wait_for_change(call, &ahead, own, at)).await {
+                        Err(status) if status != errors::COMPACTED => return Err(status),
+                        Ok(_) | Err(_) => {}
+                    }
+                }
+                Step::Rejoin => {
+                    let joined = self.join().await;
+                    self = joined.map_err(|status| if status == errors::LEASE_NOT_FOUND { EXPIRED } else { status })?;
+                }
+                Step::Expire => return Err(EXPIRED),
+            }
+        }
     }
 }
 
-impl Drop for Contender {
+impl Drop for Attempt {
     fn drop(&mut self) {
-        if let (Some((client, op)), Ok(runtime)) = (self.withdrawal.take(), tokio::runtime::Handle::try_current()) {
-            // If that fails, the key ends with its lease.
-            runtime.spawn(async move { client.execute(op).await });
+        if let (Some(op), Ok(runtime)) = (self.contender.withdrawal(), tokio::runtime::Handle::try_current()) {
+            runtime.spawn(withdraw(Call { timeout: Duration::MAX, ..self.call.clone() }, op));
         }
+    }
+}
+
+/// Repeats a withdrawal until it is applied. It outlasts the deadline and the token of its call.
+async fn withdraw(mut call: Call, op: Op) -> Result<(), Status> {
+    let mut lasting = Some(lasting_identity(&call.identity));
+
+    loop {
+        let written = async { call.client().await?.execute(op.clone()).await.map_err(|error| call.failure(error)) };
+        let Err(status) = written.await else { return Ok(()) };
+
+        if status == errors::INVALID_TOKEN || status == errors::USER_EMPTY {
+            call.identity = lasting.take().ok_or(status)?;
+        } else if matches!(status.code, Code::Unavailable | Code::ResourceExhausted) {
+            call.pause_after(status).await?;
+        } else {
+            return Err(status);
+        }
+    }
+}
+
+fn has_succeeded(results: &[OpResult]) -> bool {
+    results.first() == Some(&OpResult::Txn { succeeded: true })
+}
+
+/// Waits until one of the keys changes after this revision.
+async fn wait_for_change(call: &Call, key: &Bytes, other: Option<&Bytes>, after: Revision) -> Result<Revision, Status> {
+    let client = call.own_client()?;
+    let change_of =
+        async |key: &Bytes| next_change(call, &mut watch(call, &client, Keys::Key(key.clone()), after).await?).await;
+
+    let Some(other) = other else { return change_of(key).await };
+    tokio::select! {
+        changed = change_of(key) => changed,
+        changed = change_of(other) => changed,
     }
 }
 
@@ -113,7 +183,7 @@ async fn as_contender(
     );
     let txn = Txn { compares: vec![is_own], then: vec![op(key)], otherwise: Vec::new() };
     let done = call.client().await?.execute(Op::Txn(txn)).await.map_err(|error| call.failure(error))?;
-    Ok((done.results.first() == Some(&OpResult::Txn { succeeded: true }), done.revision))
+    Ok((has_succeeded(&done.results), done.revision))
 }
 
 pub(crate) async fn leader(call: Call, request: ElectionName) -> Result<LeaderResponse, Status> {
@@ -126,7 +196,9 @@ pub(crate) async fn leader(call: Call, request: ElectionName) -> Result<LeaderRe
 pub(crate) async fn observe(call: Call, mut requests: RequestStream, mut sink: Sink) -> Result<(), Status> {
     let (ElectionName { name }, _slot) = (requests.only().await?, call.node.stream_slot()?);
     let (mut found, mut at) = call.patiently(|| contenders(&call, &name, None)).await?;
-    let (mut watch, mut sent) = (call.patiently(|| watch(&call, queue::keys(&name), at)).await?, None);
+    let start = || async { watch(&call, &call.own_client()?, queue::keys(&name), at).await };
+    let mut watch = call.patiently(start).await?;
+    let mut sent = None;
     loop {
         if let Some(leader) = first(found).filter(|leader| sent != Some(leader.mod_revision)) {
             sent = Some(leader.mod_revision);
@@ -153,9 +225,9 @@ async fn contenders(call: &Call, name: &[u8], at: Option<Revision>) -> Result<(V
     Ok((all, range.revision()))
 }
 
-async fn watch(call: &Call, keys: Keys, after: Revision) -> Result<KeysWatch, Status> {
+async fn watch(call: &Call, client: &Client, keys: Keys, after: Revision) -> Result<KeysWatch, Status> {
     let request = KeysWatchRequest { keys, from: Some(after.next()), previous: false };
-    call.own_client()?.watch_keys(request).await.map_err(|error| call.failure(error))
+    client.watch_keys(request).await.map_err(|error| call.failure(error))
 }
 
 async fn next_change(call: &Call, watch: &mut KeysWatch) -> Result<Revision, Status> {

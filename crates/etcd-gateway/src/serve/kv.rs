@@ -15,6 +15,7 @@ use crate::reading;
 use crate::translate::range::Selection;
 use crate::translate::results::{self, WantedRead};
 use crate::translate::{errors, key_value, keys, lease_id, revision, txn};
+use crate::transport::pieces::message_bytes;
 use crate::transport::{RequestStream, Sink};
 
 pub(crate) async fn range(call: &Call, request: &RangeRequest) -> Result<Answer<RangeResponse>, Status> {
@@ -87,7 +88,8 @@ async fn write(call: &Call, request: &PutRequest) -> Result<Answer<PutResponse>,
         let part = |header, op: ResponseOp| PutResponse { header, ..*op.response_put.unwrap_or_default() };
         return Box::pin(alone(call, op, part)).await;
     }
-    let (put, client) = (txn::put(request)?, call.client().await?);
+    let put = txn::put(request)?;
+    let (client, _taken) = call.writer(request.key.len() + request.value.len()).await?;
     let revision = match put {
         // Most puts are plain ones, for which `set` uses the cheaper command of the first release if the value fits.
         Put { key, value: Some(value), lease: PutLease::None } if key.len() <= kv_store::MAX_KEY_BYTES => {
@@ -121,8 +123,9 @@ async fn alone<R>(
 pub(crate) async fn txn(call: &Call, request: &TxnRequest) -> Result<Answer<TxnResponse>, Status> {
     let max_operations = call.node.max_txn_operations.get().copied().unwrap_or(txn::MAX_OPERATIONS);
     let op = txn::operation(request, max_operations)?;
-    let client = call.client().await?;
+    let (client, taken) = call.writer(message_bytes(request)).await?;
     let ran = client.run(&op, consistency(call.view, txn::is_serializable(request))).await;
+    drop(taken);
     let mut ran = ran.map_err(|error| call.failure(error))?;
     let has_written = ran.has_changed;
     let before = if has_written { ran.revision.previous() } else { ran.revision };

@@ -10,11 +10,11 @@ use etcd_api::{
     LeaseTimeToLiveResponse, Status,
 };
 use kv_client::{Detailed, Error, ErrorKind, Lease, Leases, WriteResponse};
-use tokio::sync::OwnedSemaphorePermit;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::Call;
 use super::rights::{self, Readable};
+use crate::allowance::Taken;
 use crate::node::Identity;
 use crate::translate::{auth, errors, lease_id, lease_number, number};
 use crate::transport::{RequestStream, Sink};
@@ -44,7 +44,7 @@ pub(crate) async fn keep_alive(call: Call, mut requests: RequestStream, mut sink
         tokio::select! {
             request = requests.next::<LeaseId>(), if has_room => match request? {
                 Some(request) => {
-                    let slot = renewer.call.node.renewal_slot().await;
+                    let slot = renewer.call.origin.renewals.take(1).await;
                     let renewal = Arc::clone(&renewer).renew(request.id, slot);
                     renewals.push_back(AbortOnDropHandle::new(tokio::spawn(renewal)));
                 }
@@ -71,14 +71,16 @@ struct Renewer {
 
 impl Renewer {
     /// A lease that has ended is no error, but has a TTL of 0.
-    async fn renew(self: Arc<Self>, number: i64, _slot: OwnedSemaphorePermit) -> Result<LeaseResponse, Status> {
+    async fn renew(self: Arc<Self>, number: i64, _slot: Taken) -> Result<LeaseResponse, Status> {
         let call = &self.call;
         if let Some(id) = lease_id(number) {
             let identity = self.lasting.get().unwrap_or(&call.identity);
-            let mut renewed = call.node.shared_client(identity)?.on_behalf_of(call.caller.address).keep_alive(id).await;
+            let mut renewed =
+                call.node.shared_client(identity)?.on_behalf_of(call.origin.caller.address).keep_alive(id).await;
             if renewed.as_ref().is_err_and(Error::is_unauthenticated) && self.was_accepted.load(Ordering::Relaxed) {
                 let lasting = self.lasting.get_or_init(|| lasting_identity(&call.identity));
-                renewed = call.node.shared_client(lasting)?.on_behalf_of(call.caller.address).keep_alive(id).await;
+                renewed =
+                    call.node.shared_client(lasting)?.on_behalf_of(call.origin.caller.address).keep_alive(id).await;
             }
             match renewed {
                 Ok(renewed) => {
@@ -94,7 +96,7 @@ impl Renewer {
 }
 
 /// The identity that has the rights which `accepted` had. Before users were enabled, everybody could renew every lease.
-fn lasting_identity(accepted: &Identity) -> Identity {
+pub(super) fn lasting_identity(accepted: &Identity) -> Identity {
     match accepted {
         Identity::Token(token) => Identity::User(auth::parts(token).0),
         Identity::Anonymous => Identity::Owner,

@@ -107,7 +107,7 @@ async fn listed(call: &Call) -> Result<MemberListResponse, Status> {
 
 fn response(call: &Call, local: &Local) -> MemberListResponse {
     // A client that follows these URLs keeps its own settings for TLS.
-    let scheme = if call.caller.is_encrypted { "https" } else { "http" };
+    let scheme = if call.origin.caller.is_encrypted { "https" } else { "http" };
     let members = members::list(&local.details.members, &local.notes, scheme);
     MemberListResponse { header: call.header(local.status.revision), members }
 }

@@ -17,21 +17,28 @@ use std::time::Duration;
 use etcd_api::{Code, HeaderResponse, ResponseHeader, Status};
 use kv_client::{Client, Detailed, Details, NodeStatus, Op, Revision, Txn};
 use kv_store::protocol::ClusterNotes;
+use tokio::time::Instant;
 
+use crate::allowance::Taken;
 use crate::memory::Account;
-use crate::node::{Caller, Identity, LocalNode, NodeView};
+use crate::node::{Identity, LocalNode, NodeView, Origin};
 use crate::reading::{Failure, LongRead};
 use crate::translate::errors;
 
 /// The pause before a request is repeated that has found no leader.
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
+/// A write of up to this size needs no allowance: the node has memory for as many of those as it takes.
+const SMALL_WRITE_BYTES: usize = 1 << 10;
+/// A write waits for its allowance until so much of its time is left, or half of it. With less, it would only end in doubt.
+const LEAST_TIME_OF_WRITE: Duration = Duration::from_secs(1);
+
 /// One call of an etcd method, with everything that its handler needs except the request itself.
 #[derive(Clone)]
 pub(crate) struct Call {
     pub(crate) node: Arc<LocalNode>,
     pub(crate) view: NodeView,
-    pub(crate) caller: Arc<Caller>,
+    pub(crate) origin: Arc<Origin>,
     pub(crate) identity: Identity,
     pub(crate) account: Arc<Account>,
     /// How long its client waits. The node refuses a write that cannot finish by then.
@@ -70,16 +77,34 @@ impl Call {
 
     /// The client for keys and leases. An empty store first moves to revision 1, since etcd's clients take 0 for none.
     async fn client(&self) -> Result<Client, Status> {
-        let client = self.node.shared_client(&self.identity)?.on_behalf_of(self.caller.address).within(self.timeout);
+        let client =
+            self.node.shared_client(&self.identity)?.on_behalf_of(self.origin.caller.address).within(self.timeout);
         if self.view.revision == Revision(0) && self.node.view().await?.revision == Revision(0) {
             Box::pin(client.execute(Op::Txn(Txn::default()))).await.map_err(|error| self.failure(error))?;
         }
         Ok(client)
     }
 
+    /// The same for a write of this size, once its connection may send that. The write must end before the second value.
+    async fn writer(&self, size_bytes: usize) -> Result<(Client, Option<Taken>), Status> {
+        let client = self.client().await?;
+        if size_bytes <= SMALL_WRITE_BYTES {
+            return Ok((client, None));
+        }
+
+        let began = Instant::now();
+        let timeout = client.timeout();
+        let patience = timeout - LEAST_TIME_OF_WRITE.min(timeout / 2);
+
+        // Boxed, so that the future of every put stays small.
+        let taken = Box::pin(tokio::time::timeout(patience, self.origin.writes.take(size_bytes))).await;
+        let taken = taken.map_err(|_| errors::TOO_MANY_REQUESTS)?;
+        Ok((client.within(timeout.saturating_sub(began.elapsed())), Some(taken)))
+    }
+
     /// A client for this call alone, with a connection of its own.
     fn own_client(&self) -> Result<Client, Status> {
-        self.node.own_client(&self.caller, &self.identity)
+        self.node.own_client(&self.origin.caller, &self.identity)
     }
 
     /// Repeats a read until the cluster responds: watches and waiting locks outlast an outage, as in etcd.

@@ -84,7 +84,10 @@ async fn open(call: &Call) -> Result<WatchStream, Status> {
     }
     let opened = match call.own_client()?.watch_stream().await {
         Err(error) if error.is_unauthenticated() => {
-            call.node.client_with(&Caller { user: None, ..Caller::clone(&call.caller) }, None)?.watch_stream().await
+            call.node
+                .client_with(&Caller { user: None, ..Caller::clone(&call.origin.caller) }, None)?
+                .watch_stream()
+                .await
         }
         opened => opened,
     };
