@@ -13,7 +13,7 @@ use crate::proofs::{Proof, Proofs};
 
 /// The entries of a large batch are proposed a few at a time, so that those of other clients of the log get between them.
 const MAX_PROPOSALS: usize = 4;
-/// With this many entries uncommitted, nothing is executed: the next proposals are ready, and more would only delay all replies.
+/// With this many entries uncommitted, writes wait: the next proposals are ready, and more would only delay all replies.
 /// Their bytes are no measure of that. A batch of 30 KiB may also keep a thousand old leaves of the map in memory.
 const MAX_ENTRIES: usize = 2 * MAX_PROPOSALS;
 /// With this many entries uncommitted, the open batch grows instead of being sealed. Larger batches cost less for each command.
@@ -21,6 +21,8 @@ const MAX_SMALL_BATCHES: usize = 2;
 /// The budget is what the log commits in this time. It is well above the time of a commit between continents.
 const BUDGET_TIME: Duration = Duration::from_secs(1);
 const LEAST_BUDGET_BYTES: usize = 128 << 10;
+/// A batch takes at most one of so many shares of the budget. Otherwise a slow log would make room only once per second.
+const BUDGET_SHARES: usize = 4;
 /// The pause before a proposal or a read is repeated.
 const RETRY_AFTER: Duration = Duration::from_millis(10);
 /// Clients should not wait forever for a log that takes nothing. Their connections end, which leaves the outcome open.
@@ -60,7 +62,7 @@ pub(crate) struct Batches {
     entries: VecDeque<Bytes>,
     /// Of the entries.
     size_bytes: usize,
-    /// Beyond this size, bulk writers are paced.
+    /// Beyond this size, writes wait.
     budget_bytes: usize,
     /// The batches that they belong to.
     uncommitted: VecDeque<Batch>,
@@ -122,6 +124,11 @@ impl Batches {
         self.budget_bytes
     }
 
+    /// At this size, the open batch is sealed.
+    pub(crate) const fn max_open_bytes(&self) -> usize {
+        self.budget_bytes / BUDGET_SHARES
+    }
+
     /// The number of the last part, whether it is applied or not.
     pub(crate) fn sealed_parts(&self) -> u64 {
         self.applied.parts + self.entries.len() as u64
@@ -132,7 +139,7 @@ impl Batches {
         self.entries.len() < MAX_SMALL_BATCHES
     }
 
-    /// Whether the executor must wait for a commit before it makes more.
+    /// Whether writes must wait for a commit, however small the entries are.
     pub(crate) fn is_full(&self) -> bool {
         self.entries.len() >= MAX_ENTRIES
     }

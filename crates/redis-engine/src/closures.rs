@@ -110,6 +110,10 @@ impl Reason {
         cause: Cause::Abandoned,
         text: "the client has closed its connection while a write waited for a leader, so that is not sent on",
     };
+    pub(crate) const GIVEN_UP: Self = Self {
+        cause: Cause::Abandoned,
+        text: "the client has closed its connection while a write waited for the overloaded log, so that has not run",
+    };
     pub(crate) const ABSENT: Self = Self {
         cause: Cause::Abandoned,
         text: "this node was paused or cut off, so it does not resend a write that its client may have given up",

@@ -20,10 +20,9 @@ pub use self::compat::Actions;
 pub use self::event::{Arrival, ClientEvent, Event, Setup};
 use self::holding::Batch;
 use self::noting::Noting;
-use self::pacing::Pacing;
 use self::resuming::Resuming;
 use crate::batches::{Batches, Request};
-use crate::clients::{Delivery, Dispatch};
+use crate::clients::Dispatch;
 use crate::closures::{Closures, Reason};
 use crate::commands;
 use crate::environment::{ClientId, Clock, Mode, Settings};
@@ -80,7 +79,6 @@ pub struct Statistics {
 pub struct Executor {
     server: Server,
     batches: Batches,
-    pacing: Pacing,
     held: Held,
     noting: Noting,
     resuming: Resuming,
@@ -120,7 +118,6 @@ impl Executor {
         let mut executor = Self {
             server,
             batches,
-            pacing: Pacing::default(),
             held: Held::default(),
             noting: Noting::default(),
             resuming: Resuming::default(),
@@ -200,8 +197,6 @@ impl Executor {
     }
 
     fn run_requests(&mut self, credits: &mut Vec<Dispatch>) {
-        let may_pace = self.resume_writers();
-
         // A round that can run nothing costs nobody a turn.
         if let Some(id) = self.interrupted.filter(|_| !self.is_log_behind()) {
             self.server.runnable.retain(|other| *other != id);
@@ -211,16 +206,18 @@ impl Executor {
         let for_all_clients = ROUND_PER_CLIENT * self.server.runnable.len() as u32;
         let end = self.server.activity.now + for_all_clients.clamp(MIN_ROUND, MAX_ROUND);
         while !self.is_log_behind() {
-            if !self.server.run_postponed() {
-                let Some(&id) = self.server.runnable.front() else { break };
-                let is_paced = may_pace && self.is_over_budget();
-                credits.extend(self.run_request_of(id, is_paced).map(Dispatch::from));
+            // The writers that have waited go first, and alternate with the other clients so that reads go on.
+            let gives_turn = self.has_turn_to_give();
+            if gives_turn {
+                self.give_turn();
+                self.finish_request();
             }
-            self.logins.extend(self.server.login.take());
-            if self.server.db.draft.is_large() {
-                self.hold(Batch::Seal);
+
+            if self.within_budget(|executor| executor.serve_next_client(credits)) {
+                self.finish_request();
+            } else if !gives_turn {
+                break;
             }
-            self.server.activity.now = self.server.clock.monotonic();
             if self.server.activity.now >= end {
                 break;
             }
@@ -228,37 +225,29 @@ impl Executor {
         self.interrupted = self.server.runnable.front().copied();
     }
 
-    /// Runs a request of the first runnable client, or ends its turn and returns its credit.
-    fn run_request_of(&mut self, id: ClientId, is_paced: bool) -> Option<Delivery> {
-        // Without credit, the rest of its pipeline stays in its socket.
-        if is_paced && self.pacing.must_wait(id) {
-            self.server.runnable.pop_front();
-            return None;
+    /// Runs a postponed request, or one of the first runnable client, which gets its credit if it has none. Returns `false` if no
+    /// client is left.
+    fn serve_next_client(&mut self, credits: &mut Vec<Dispatch>) -> bool {
+        if self.server.run_postponed() {
+            return true;
         }
+        let Some(&id) = self.server.runnable.front() else { return false };
 
-        let open_bytes = self.server.db.draft.open_bytes();
         if !self.server.run_next(id) {
             self.server.runnable.pop_front();
-            return self.auditor.credit(&mut self.server, id);
+            credits.extend(self.auditor.credit(&mut self.server, id).map(Dispatch::from));
         }
-
-        if is_paced {
-            let written_bytes = self.server.db.draft.open_bytes().saturating_sub(open_bytes);
-            self.pacing.note_written(id, written_bytes, self.batches.sealed_parts() + 1);
-        }
-        None
+        true
     }
 
-    /// Wakes the paced clients that may go on. Returns whether any may be paced in this round.
-    fn resume_writers(&mut self) -> bool {
-        // Only a full log stops the driver from reading, so pacing must end before its requests take too much memory.
-        let has_memory = self.undecoded_bytes(self.pacing.writers()) < self.max_backlog_bytes();
-        let may_pace = has_memory && self.server.stage == Stage::Serving;
+    fn finish_request(&mut self) {
+        self.logins.extend(self.server.login.take());
 
-        let part = if may_pace && self.is_over_budget() { self.batches.reached().part } else { u64::MAX };
-        self.pacing.resume(part, &mut self.server.runnable);
-
-        may_pace
+        let draft = &self.server.db.draft;
+        if draft.is_large() || draft.open_bytes() >= self.batches.max_open_bytes() {
+            self.hold(Batch::Seal);
+        }
+        self.server.activity.now = self.server.clock.monotonic();
     }
 
     // --- queries -------------------------------------------------------------------------------------------------
@@ -266,37 +255,29 @@ impl Executor {
     /// Whether so much waits for its turn or its commit that the driver should read no more from connections.
     #[must_use]
     pub fn is_congested(&self) -> bool {
-        let has_backlog = self.interrupted.is_some() && self.server.stage.runs_requests();
-        self.is_log_behind() || (has_backlog && self.backlog_bytes() >= self.max_backlog_bytes())
+        let max_backlog_bytes = self.server.settings.buffer_bytes / BACKLOG_SHARES;
+        self.is_log_behind() || (self.server.stage.runs_requests() && self.backlog_bytes() >= max_backlog_bytes)
     }
 
-    const fn max_backlog_bytes(&self) -> usize {
-        self.server.settings.buffer_bytes / BACKLOG_SHARES
-    }
-
-    /// The size of the requests that wait for the next round.
+    /// The size of the requests that wait for the log, or for the next round.
     fn backlog_bytes(&self) -> usize {
-        let waiting: BTreeSet<_> = self.server.runnable.iter().collect();
-        self.undecoded_bytes(waiting.into_iter())
-    }
+        let Server { turns, runnable, clients, .. } = &self.server;
+        if self.interrupted.is_none() {
+            return turns.size_bytes();
+        }
 
-    fn undecoded_bytes<'a>(&self, ids: impl Iterator<Item = &'a ClientId>) -> usize {
-        let clients = ids.filter_map(|id| self.server.clients.all.get(id));
-        clients.map(|client| client.incoming.undecoded_bytes()).sum()
-    }
-
-    fn is_over_budget(&self) -> bool {
-        self.batches.size_bytes() + self.server.db.draft.open_bytes() > self.batches.budget_bytes()
+        let waiting: BTreeSet<_> = runnable.iter().filter(|id| !turns.contains(**id)).collect();
+        let waiting = waiting.into_iter().filter_map(|id| clients.all.get(id));
+        turns.size_bytes() + waiting.map(|client| client.incoming.undecoded_bytes()).sum::<usize>()
     }
 
     /// Whether so much waits for its commit that nothing is executed.
     fn is_log_behind(&self) -> bool {
-        let uncommitted_bytes = self.batches.size_bytes() + self.held.size_bytes() + self.server.open_bytes();
-        self.batches.is_full() || uncommitted_bytes >= MAX_UNCOMMITTED_BYTES
+        self.batches.size_bytes() + self.held.size_bytes() + self.server.open_bytes() >= MAX_UNCOMMITTED_BYTES
     }
 
     fn may_write_in_background(&self) -> bool {
-        !self.is_log_behind() && !self.server.db.is_disk_full
+        !self.batches.is_full() && !self.is_log_behind() && !self.server.db.is_disk_full
     }
 
     /// How long a majority took to confirm the latest commit or read.
@@ -329,7 +310,7 @@ impl Executor {
             let left = (Duration::from_millis(deadline_ms as u64 + 1)).saturating_sub(server.clock.wall());
             self.next_expiry.max(server.clock.monotonic() + left.min(MAX_EXPIRY_SLEEP))
         });
-        let has_requests = !server.runnable.is_empty() || server.lifted_obstacle().is_some();
+        let has_requests = !server.runnable.is_empty() || server.lifted_obstacle().is_some() || self.has_turn_to_give();
         let next_round = (has_requests && !self.is_log_behind()).then(|| server.clock.monotonic());
         let of_clients = [server.waiters.first_deadline(), server.receipts.first_deadline()];
         let timers = of_clients.into_iter().map(|first| first.map(|(deadline, _)| deadline)).chain([

@@ -15,6 +15,7 @@
 //! | `executor` | the events and actions of an epoch; start here |
 //! | `dependency`, `held`, `batches`, `proofs` | what a reply waits for; the replies that wait; when entries are proposed; when the state is read |
 //! | `requests`, `effects`, `server` | the way of one request, what it means for other clients, and all that it works on |
+//! | `turns` | the order of the writers that wait while the log is behind |
 //! | `commands` | one file for each family; a command is one row (`command`) and one function |
 //! | `db`, `types` | keys, expiry and rights; the layouts of lists, sorted sets, streams and HyperLogLogs |
 //! | `clients`, `receipts`, `sources` | connections and what they wait for; pops whose reply may be lost; scripts |
@@ -62,6 +63,7 @@ mod sources;
 mod time_limit;
 #[doc(hidden)]
 pub mod topology;
+mod turns;
 mod types;
 
 pub use batches::Request;
@@ -86,6 +88,8 @@ pub use reports::{
 pub use server::Login;
 #[doc(hidden)]
 pub use sessions::{Contact, Doubt, InputBudget, Notice, Presence, Session, SessionId, Ticket};
+#[doc(hidden)]
+pub use turns::Turns;
 
 /// The README's example is compiled as a test.
 #[cfg(doctest)]

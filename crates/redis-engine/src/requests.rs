@@ -67,10 +67,18 @@ impl Server {
     /// Runs a postponed request again. Returns `false` if none can run now.
     pub(crate) fn run_postponed(&mut self) -> bool {
         let Some(id) = self.lifted_obstacle().and_then(|obstacle| self.postponed.take(obstacle)) else { return false };
-        if let Some(request) = self.clients.all.get_mut(&id).and_then(|client| client.postponed.take()) {
-            self.handle_request(id, request);
+        if self.run_again(id) {
             self.runnable.push_back(id);
         }
+        true
+    }
+
+    /// Runs the request that a client has had to wait with. Returns `false` if there is none.
+    pub(crate) fn run_again(&mut self, id: ClientId) -> bool {
+        let Some(request) = self.clients.all.get_mut(&id).and_then(|client| client.postponed.take()) else {
+            return false;
+        };
+        self.handle_request(id, request);
         true
     }
 
@@ -183,6 +191,9 @@ impl Server {
     fn run(&mut self, command: &'static Command, request: Vec<Bytes>) {
         if command.is(BLOCKING | WRITE) && self.client().has_given_up {
             return self.close(self.sender);
+        }
+        if !self.may_start(command, &request) {
+            return self.wait_for_turn(&request);
         }
 
         let Some(reply) = self.attempt(command, &request) else { return };

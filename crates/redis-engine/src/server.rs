@@ -2,6 +2,7 @@
 //! script take the same steps.
 
 mod accounting;
+mod admission;
 mod auditing;
 mod dependencies;
 mod invalidation;
@@ -21,6 +22,7 @@ use redis_resp::Reply;
 use redis_script::{Interpreter, Version};
 use redis_state::Draft;
 
+pub(crate) use self::admission::{Admission, SPARE_BYTES};
 use self::invalidation::Caches;
 use self::monitoring::{Moment, Monitors};
 pub(crate) use self::profiles::Profile;
@@ -42,6 +44,7 @@ use crate::response::Response;
 use crate::sources::Sources;
 use crate::time_limit::TimeLimit;
 use crate::topology::Topology;
+use crate::turns::Turns;
 
 pub(crate) type Command = command::Command<Server>;
 
@@ -67,6 +70,11 @@ pub(crate) struct Server {
     /// The clients that may have a request to run.
     pub(crate) runnable: VecDeque<ClientId>,
     pub(crate) postponed: Postponed,
+    /// The clients that write while the log is over its budget.
+    pub(crate) turns: Turns,
+    pub(crate) admission: Admission,
+    /// What is left of [`SPARE_BYTES`] since the log was last within its budget.
+    pub(crate) spare_bytes: usize,
     /// The clients whose node is about to stop.
     pub(crate) leaving: BTreeSet<ClientId>,
     pub(crate) stage: Stage,
@@ -180,6 +188,9 @@ impl Server {
             clients: Clients::default(),
             runnable: VecDeque::new(),
             postponed: Postponed::default(),
+            turns: Turns::default(),
+            admission: Admission::Granted,
+            spare_bytes: SPARE_BYTES,
             leaving: BTreeSet::new(),
             stage: Stage::Serving,
             retained_bytes: 0,
@@ -409,6 +420,7 @@ impl Server {
         if self.clients.all.get_mut(&id).and_then(|client| client.postponed.take()).is_some() {
             self.postponed.remove(id);
         }
+        self.turns.remove(id);
         self.channels.remove(id);
         self.monitors.clients.remove(&id);
         self.watches.remove(id);

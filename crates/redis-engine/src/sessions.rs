@@ -21,6 +21,7 @@ mod trail;
 
 pub(crate) use self::exchange::{Blocked, Edit, Farewell, Point, Saved};
 pub use self::exchange::{Notice, SessionId, Ticket};
+pub(crate) use self::presence::MIN_TIMEOUT;
 pub use self::presence::{Contact, Doubt, Presence};
 pub(crate) use self::records::{FREE_RECORDED_BYTES, History, MAX_RECORDED_BYTES, Record};
 pub use self::session::{InputBudget, Session};

@@ -34,7 +34,7 @@ pub(crate) struct Client {
     pub(crate) logging_in: Option<Vec<Bytes>>,
     /// The result of that, for the second run of the request.
     pub(crate) login: Option<Result<Arc<dyn User>>>,
-    /// The request that was undone, and runs again before any later one.
+    /// The request that was undone or waits for a turn. It runs before any later one.
     pub(crate) postponed: Option<Vec<Bytes>>,
     /// Whether its latest request has blocked. Monitors were shown it then, however often it runs again.
     pub(crate) has_blocked: bool,

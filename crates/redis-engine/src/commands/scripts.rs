@@ -48,8 +48,13 @@ fn eval(server: &mut Server, args: &mut Args<'_>) -> Result {
     let invocation = invocation(server, Digest::of(source), args)?;
     let version = server.true_version();
     let flags = compile(&mut server.interpreter, version, invocation.digest, source)?;
-    server.sources.cache(invocation.digest, source);
-    run(server, &invocation, flags, args)
+    let result = run(server, &invocation, flags, args);
+
+    // A new source goes to the log, so it waits with its script.
+    if !server.is_denied() {
+        server.sources.cache(invocation.digest, source);
+    }
+    result
 }
 
 fn evalsha(server: &mut Server, args: &mut Args<'_>) -> Result {
@@ -88,6 +93,7 @@ fn run(server: &mut Server, invocation: &Invocation<'_>, flags: Flags, args: &Ar
         may_grow: flags.has_shebang,
         mark: server.db.mark(),
         last_error: None,
+        ignores_denial: false,
         server,
     };
     script.server.set_in_script(true);
@@ -119,6 +125,8 @@ struct Script<'a> {
     mark: Mark,
     /// The last error of a command, if it is not counted yet.
     last_error: Option<Bytes>,
+    /// Whether it has caught the error of a write that must wait, and has called another command.
+    ignores_denial: bool,
 }
 
 impl Script<'_> {
@@ -170,7 +178,15 @@ impl Script<'_> {
 impl Host for Script<'_> {
     fn call(&mut self, arguments: Vec<Bytes>, protocol: Protocol) -> Reply {
         self.server.db.protocol = protocol;
-        let response = self.admit(&arguments).map(|command| self.server.call_nested(command, &arguments));
+        self.ignores_denial = self.server.is_denied();
+
+        let admitted = self.admit(&arguments);
+        if admitted.as_ref().is_ok_and(|command| !self.server.may_go_on(command, &arguments)) {
+            // An error ends nearly every script, and keeps the interpreter. No client sees it, since the script runs again.
+            return Error::fixed("ERR the script must wait for its turn").into();
+        }
+
+        let response = admitted.map(|command| self.server.call_nested(command, &arguments));
         let reply = response.and_then(|response| response.into_value(&self.server.db.room)).unwrap_or_else(Reply::from);
         if let Reply::Error(text) = &reply {
             self.count_last_error();
@@ -191,7 +207,7 @@ impl Host for Script<'_> {
 
     fn is_exhausted(&mut self) -> bool {
         self.server.db.time_limit.read_clock();
-        self.server.db.check_changes(self.mark).is_err()
+        self.ignores_denial || self.server.db.check_changes(self.mark).is_err()
     }
 }
 

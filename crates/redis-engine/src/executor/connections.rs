@@ -67,11 +67,13 @@ impl Executor {
         if !client.is_closing {
             client.incoming.add(bytes);
         }
+        self.raise_claim(id);
         self.server.runnable.push_back(id);
     }
 
     fn end_input(&mut self, id: ClientId) {
         self.server.receipts.acknowledge(&mut self.server.db, &mut self.server.clients, id);
+        self.drop_if_abandoned(id);
 
         let is_serving = self.server.stage == Stage::Serving;
         if let Some(client) = self.wake(id) {

@@ -1,47 +1,80 @@
-//! Keeps bulk writers from delaying the other clients (ADR 0070).
+//! Lets all clients together run only as far ahead of the log as that commits in a second (ADR 0070).
 //!
-//! What has run cannot be overtaken. So while a second of work waits for its commit, each client may add only a small
-//! *allowance*, and then waits until that is committed. A client that reads, or writes little, never notices.
+//! Beyond that *budget*, [writes wait](crate::server::Admission) unexecuted, and get [turns](crate::turns) when commits make room.
 
-use std::collections::{BTreeMap, VecDeque};
-
+use super::Executor;
+use crate::clients::Close;
+use crate::closures::Reason;
 use crate::environment::ClientId;
+use crate::server::{Admission, SPARE_BYTES};
 
-/// Some hundred small changes.
-const ALLOWANCE_BYTES: usize = 4 << 10;
+/// What a write adds to the note of its batch. So a request that changes nothing is not free either.
+const RECORD_BYTES: usize = 32;
 
-#[derive(Debug, Default)]
-pub(super) struct Pacing {
-    writers: BTreeMap<ClientId, Excess>,
-}
+impl Executor {
+    fn is_over_budget(&self) -> bool {
+        let uncommitted_bytes = self.batches.size_bytes() + self.server.db.draft.open_bytes();
+        self.batches.is_full() || uncommitted_bytes > self.batches.budget_bytes()
+    }
 
-/// What a client has written beyond the budget.
-#[derive(Debug, Default)]
-struct Excess {
-    size_bytes: usize,
-    last_part: u64,
-}
+    /// Whether a client waits for a turn, and the log has room for it.
+    pub(super) fn has_turn_to_give(&self) -> bool {
+        !self.server.turns.is_empty() && !self.is_over_budget()
+    }
 
-impl Pacing {
-    pub(super) fn note_written(&mut self, id: ClientId, size_bytes: usize, part: u64) {
-        if size_bytes > 0 {
-            let excess = self.writers.entry(id).or_default();
-            excess.size_bytes += size_bytes;
-            excess.last_part = part;
+    /// Runs one request of the client whose turn it is.
+    pub(super) fn give_turn(&mut self) {
+        let server = &mut self.server;
+        let now = server.activity.now;
+        let Some(id) = server.turns.choose(now) else { return };
+
+        let open_bytes = server.db.draft.open_bytes();
+        server.spare_bytes = SPARE_BYTES;
+        let has_run = server.run_again(id) || server.run_next(id);
+        let written_bytes = server.db.draft.open_bytes().saturating_sub(open_bytes);
+        server.turns.charge(id, written_bytes + RECORD_BYTES, now);
+
+        // It gets no credit during its turn, so the rest of its pipeline stays in its socket.
+        let has_more = server.clients.all.get(&id).is_some_and(|client| client.incoming.undecoded_bytes() > 0);
+        if !has_run || !has_more {
+            server.turns.remove(id);
+        }
+        if !server.turns.contains(id) {
+            server.runnable.push_back(id);
         }
     }
 
-    pub(super) fn must_wait(&self, id: ClientId) -> bool {
-        self.writers.get(&id).is_some_and(|excess| excess.size_bytes >= ALLOWANCE_BYTES)
+    /// Calls `run` for a request that has no turn, and so may write only what the log has room for.
+    pub(super) fn within_budget<T>(&mut self, run: impl FnOnce(&mut Self) -> T) -> T {
+        if !self.is_over_budget() {
+            self.server.spare_bytes = SPARE_BYTES;
+            return run(self);
+        }
+
+        let open_bytes = self.server.db.draft.open_bytes();
+        self.server.admission = Admission::Pending { claim_bytes: 0 };
+        let result = run(self);
+        self.server.admission = Admission::Granted;
+
+        let written_bytes = self.server.db.draft.open_bytes().saturating_sub(open_bytes);
+        self.server.spare_bytes = self.server.spare_bytes.saturating_sub(written_bytes);
+        result
     }
 
-    pub(super) fn writers(&self) -> impl Iterator<Item = &ClientId> {
-        self.writers.keys()
+    /// Notes more input of a client, which may have a place already.
+    pub(super) fn raise_claim(&mut self, id: ClientId) {
+        let server = &mut self.server;
+        if server.turns.contains(id)
+            && let Some(client) = server.clients.all.get(&id)
+        {
+            server.turns.add(id, client.request_bytes(), server.clock.monotonic());
+        }
     }
 
-    /// Gives a new allowance to the clients that have written nothing after `part`.
-    pub(super) fn resume(&mut self, part: u64, runnable: &mut VecDeque<ClientId>) {
-        let resumed = self.writers.extract_if(.., |_, excess| excess.last_part <= part);
-        runnable.extend(resumed.map(|(id, _)| id));
+    /// Drops the requests of a client whose input has ended, if it has given up waiting for its turn.
+    pub(super) fn drop_if_abandoned(&mut self, id: ClientId) {
+        if self.server.turns.note_end(id, self.server.clock.monotonic()) {
+            self.server.disconnect(id, Close::AfterWriting, Reason::GIVEN_UP);
+        }
     }
 }

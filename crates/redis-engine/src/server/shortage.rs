@@ -56,7 +56,7 @@ impl Server {
         let must_keep_job = self.leaves_receipt(command) && self.is_handing_over(self.sender);
         let obstacle = if must_keep_job { Some(Obstacle::Handover) } else { self.shortage_for(&response, mark) };
         let obstacle = obstacle.filter(|_| self.can_repeat(command));
-        if obstacle.is_none() && !self.may_repeat_message(mark) {
+        if !self.is_denied() && obstacle.is_none() && !self.may_repeat_message(mark) {
             if self.db.has_changed_since(mark) {
                 let changed_bytes = self.db.changed_bytes_since(mark) + job_bytes(command, &response);
                 self.clients.note_write(self.sender, changed_bytes);
@@ -72,6 +72,7 @@ impl Server {
         self.monitors.discard_lines();
 
         match obstacle {
+            _ if self.is_denied() => self.wait_for_turn(request),
             Some(obstacle) => self.postpone(request, obstacle),
             None => self.disconnect(self.sender, Close::AfterWriting, Reason::UNKNOWN_OUTCOME),
         }
@@ -80,6 +81,7 @@ impl Server {
 
     fn postpone(&mut self, request: &[Bytes], obstacle: Obstacle) {
         self.client().postponed = Some(request.to_vec());
+        self.turns.remove(self.sender);
         // One that is leaving repeats the request at another node.
         if !self.leaving.contains(&self.sender) {
             self.postponed.add(obstacle, self.sender);

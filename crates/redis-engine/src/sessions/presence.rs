@@ -10,7 +10,7 @@ const MIN_REBOOT: Duration = Duration::from_secs(2);
 /// A busy node that stays with the majority may learn of its leader this late, however short the election timeout is.
 const MIN_ABSENCE: Duration = Duration::from_millis(500);
 /// A client that has waited for less, and closes its connection, has hardly timed out.
-const MIN_TIMEOUT: Duration = Duration::from_millis(500);
+pub(crate) const MIN_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Why a client may have left.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

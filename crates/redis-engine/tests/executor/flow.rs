@@ -119,13 +119,13 @@ fn run_ahead(node: &mut Node) -> u64 {
 #[test]
 fn a_bulk_writer_waits_while_the_others_run() {
     let mut node = Node::new();
-    assert_eq!((run_ahead(&mut node), node.credit_bytes), (15, [0, 0]));
+    assert_eq!((run_ahead(&mut node), node.credit_bytes), (14, [0, 0]));
 
-    node.send(1, "GET other; INCR a; INCR a");
-    assert_eq!((node.executor.statistics().commands, node.executor.is_congested()), (18, false));
+    node.send(1, "GET other; DEL other; INCR a; INCR a");
+    assert_eq!((node.executor.statistics().commands, node.executor.is_congested()), (16, false));
 
     node.settle();
-    assert_eq!((node.take(0), node.take(1)), (["+OK"; 100].join(" "), "$-1 :1 :2".into()));
+    assert_eq!((node.take(0), node.take(1)), (["+OK"; 100].join(" "), "$-1 :0 :1 :2".into()));
 }
 
 #[test]

@@ -23,6 +23,8 @@ mod leaving;
 mod limits;
 mod memory;
 mod monitor;
+mod overload;
+mod overload_rig;
 mod receipts;
 mod reports;
 mod scans;
