@@ -99,7 +99,6 @@ impl Attachment<'_> {
         drop(unanswered);
 
         loop {
-            window.room().await;
             let input = match read_some(reader, &self.outlet.upstream).await {
                 Ok(input) if !input.is_empty() => input,
                 ended => return self.end_input(ended.err(), acknowledgements).await,
@@ -109,6 +108,9 @@ impl Attachment<'_> {
             if let Err(reason) = self.keep(&input) {
                 return Ending::Broken(Some(reason));
             }
+
+            // Not before the read: a full window must neither hide the end of the input, nor make an early end look like a timeout.
+            window.room().await;
             window.spend(input.len());
 
             // Input shows that the client has gone on, so the executor must know before which replies it had.
@@ -210,4 +212,40 @@ pub(crate) fn read_some(
             Poll::Ready(Ok(buffer.filled().into()))
         })
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use redis_engine::WINDOW_BYTES;
+    use tokio::time::{Instant, timeout};
+
+    use super::*;
+    use crate::upstream::Switch;
+
+    /// Returns how much of this input is passed on without any credit, and whether its end is.
+    async fn passed_on(input: &[u8]) -> (usize, bool) {
+        let switch = Switch::default();
+        let mut events = switch.open(None);
+        let outlet = switch.outlet(0, Duration::ZERO).await.unwrap();
+        let attachment = Attachment {
+            id: ClientId(1),
+            socket: &Socket::default(),
+            outlet: &outlet,
+            mailbox: &Mailbox::default(),
+            session: None,
+            presence: &RefCell::default(),
+            clock: SystemClock { start: Instant::now() },
+        };
+        let _ = timeout(LINGER, attachment.serve(&mut &*input, &mut tokio::io::sink(), BytesMut::new())).await;
+
+        let events = Vec::from_iter(std::iter::from_fn(|| events.try_recv().ok()));
+        let input_bytes = events.iter().map(|(_, event)| if let Event::Input(input) = event { input.len() } else { 0 });
+        (input_bytes.sum(), matches!(events.last(), Some((_, Event::InputEnded))))
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_full_window_holds_back_further_input_but_not_its_end() {
+        assert_eq!(passed_on(&vec![0; WINDOW_BYTES]).await, (WINDOW_BYTES, true));
+        assert_eq!(passed_on(&vec![0; WINDOW_BYTES + 1]).await, (WINDOW_BYTES, false));
+    }
 }

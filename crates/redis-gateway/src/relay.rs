@@ -7,7 +7,7 @@
 //! |---|---|
 //! | `follower` | the link as an upstream |
 //! | `leader` | the other end, which acts as many connections |
-//! | `outbox` | whose input goes next |
+//! | `outbox` | whose input goes next, and whose is dropped |
 //! | `gauge` | how much the link holds, which sizes the windows |
 //! | `silence` | when it counts as lost |
 //! | `frames` | the bytes on the link |

@@ -7,7 +7,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use raft_net::{Socket, Stream};
-use redis_engine::{ClientId, Close, Delivery, Dispatch, WINDOW_BYTES};
+use redis_engine::{ClientId, Clock, Close, Delivery, Dispatch, WINDOW_BYTES};
 use tokio::io::{ReadHalf, WriteHalf};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
@@ -16,7 +16,7 @@ use super::frames::{self, Down, ENDING, MAX_PAYLOAD_BYTES, Preface, RELAY_MAGIC,
 use super::gauge::{self, Gauge};
 use super::outbox::Outbox;
 use super::silence;
-use crate::clock::since_1970;
+use crate::clock::{SystemClock, since_1970};
 use crate::node::{self, Node};
 use crate::upstream::{Event, Events, MAX_EVENTS, Mailbox, Opening, Settled};
 use crate::window::Advance;
@@ -26,6 +26,8 @@ use crate::window::Advance;
 const MAX_SILENCE_AT_END: Duration = Duration::from_secs(30);
 /// A link's advance is at most one of so many shares of the buffers. That is a quarter of what the executor lets wait for its turn.
 const ADVANCE_SHARES: usize = 32;
+/// What waits for a link may take one of so many shares, as at the executor. Beyond that no socket is read.
+const OUTBOX_SHARES: usize = 8;
 
 /// The node that a link leads to.
 pub(crate) struct Leader<N> {
@@ -111,7 +113,7 @@ impl Link {
         tokio::select! {
             biased;
             failed = receive(&mut reader, silence, &shared, &settled, &ending) => failed?,
-            ended = send(&mut writer, &mut events, &shared, &stopping) => ended?,
+            ended = send(&mut writer, &mut events, &shared, buffer_bytes / OUTBOX_SHARES, &stopping) => ended?,
         }
 
         unsent.0.take();
@@ -188,69 +190,118 @@ async fn send(
     writer: &mut WriteHalf<Stream>,
     events: &mut Events,
     shared: &Shared,
+    max_waiting_bytes: usize,
     stopping: &CancellationToken,
 ) -> io::Result<()> {
-    let Shared { mailboxes, gauge, advance, max_advance_bytes } = shared;
-    let (mut arrived, mut out, mut heartbeats) = (Vec::new(), Vec::new(), gauge::heartbeats());
+    let (mut round, mut out, mut heartbeats) = (Vec::new(), Vec::new(), gauge::heartbeats());
     let mut stopped = std::pin::pin!(stopping.cancelled());
     let mut is_stopping = false;
     let mut has_unannounced = false;
-    let mut outbox = Outbox::default();
+    let mut intake = Intake::new(events, max_waiting_bytes);
 
     loop {
-        let has_room = outbox.size_bytes <= *max_advance_bytes;
+        let has_waiting = !intake.outbox.is_empty();
         tokio::select! {
             biased;
             () = &mut stopped, if !is_stopping => is_stopping = true,
-            signal = gauge.next_signal(&mut heartbeats) => frames::put_signal(&Up::Heartbeat, signal, &mut out),
-            count = events.recv_many(&mut arrived, MAX_EVENTS), if has_room => if count == 0 && outbox.is_empty() {
+            signal = shared.gauge.next_signal(&mut heartbeats) => frames::put_signal(&Up::Heartbeat, signal, &mut out),
+            is_open = intake.receive() => if !is_open && !has_waiting {
                 return Ok(());
             },
-            () = std::future::ready(()), if !outbox.is_empty() => {}
+            () = std::future::ready(()), if has_waiting => {}
         }
 
-        outbox.exchange(&mut arrived);
+        let now = intake.clock.monotonic();
+        intake.outbox.take_round(&mut round, now);
         // The announcement of the end must not overtake any input.
-        if is_stopping {
-            outbox.drain_into(&mut arrived);
+        while is_stopping && !intake.outbox.is_empty() {
+            intake.outbox.take_round(&mut round, now);
         }
 
-        for (id @ ClientId(client), event) in arrived.drain(..) {
-            let header = match event {
-                Event::Input(bytes) => {
-                    bytes.chunks(MAX_PAYLOAD_BYTES).for_each(|chunk| frames::put(&Up::Input(client), chunk, &mut out));
-                    gauge.note_sent(bytes.len(), &Up::Heartbeat, &mut out);
-                    continue;
-                }
-                Event::Opened(opening) => {
-                    let Opening { caller, entrance, ticket, mailbox } = *opening;
-                    mailbox.window.share(advance);
-                    mailboxes.borrow_mut().insert(id, mailbox);
-                    has_unannounced = true;
-
-                    if let Some(ticket) = ticket {
-                        Preface::put(&Up::Ticket, &ticket, &mut out);
-                    }
-                    frames::put(&Up::Opened(client, caller), &frames::payload_of(entrance), &mut out);
-                    continue;
-                }
-                Event::InputEnded => Up::InputEnded(client),
-                Event::Written { bytes, has_arrived } => Up::Written { client, bytes, has_arrived },
-                Event::Leaving(_) | Event::ReplyWindow(_) | Event::Lost => {
-                    unreachable!("only the leader's end of a link sends it")
-                }
-                Event::Closed => {
-                    mailboxes.borrow_mut().remove(&id);
-                    Up::Closed(client)
-                }
-            };
-            frames::put(&header, &[], &mut out);
+        for (id, event) in round.drain(..) {
+            has_unannounced |= matches!(event, Event::Opened(_));
+            put_event(id, event, shared, &mut out);
         }
         // It is repeated for connections that have opened since.
         if is_stopping && std::mem::take(&mut has_unannounced) {
             frames::put(&Up::Heartbeat, ENDING, &mut out);
         }
-        frames::send(writer, &mut out).await?;
+
+        intake.receive_during(frames::send(writer, &mut out)).await?;
         out.shrink_to(MAX_PAYLOAD_BYTES);
+    }
+}
+
+/// Moves the events of connections into the outbox.
+struct Intake<'a> {
+    events: &'a mut Events,
+    arrived: Vec<(ClientId, Event)>,
+    outbox: Outbox,
+    max_waiting_bytes: usize,
+    clock: SystemClock,
+}
+
+impl<'a> Intake<'a> {
+    fn new(events: &'a mut Events, max_waiting_bytes: usize) -> Self {
+        let clock = SystemClock { start: Instant::now() };
+        Self { events, arrived: Vec::new(), outbox: Outbox::default(), max_waiting_bytes, clock }
+    }
+
+    /// Waits for room and for events. Returns `false` if no more can come.
+    async fn receive(&mut self) -> bool {
+        if self.outbox.size_bytes > self.max_waiting_bytes {
+            return std::future::pending().await;
+        }
+        let count = self.events.recv_many(&mut self.arrived, MAX_EVENTS).await;
+
+        let now = self.clock.monotonic();
+        for (id, event) in self.arrived.drain(..) {
+            self.outbox.add(id, event, now);
+        }
+        count > 0
+    }
+
+    /// Goes on receiving while a write waits for the link. In the channel, events would wait in the order of their arrival.
+    async fn receive_during<T>(&mut self, write: impl Future<Output = T>) -> T {
+        let mut write = std::pin::pin!(write);
+        loop {
+            tokio::select! {
+                biased;
+                result = &mut write => return result,
+                true = self.receive() => {}
+            }
+        }
+    }
+}
+
+fn put_event(id @ ClientId(client): ClientId, event: Event, shared: &Shared, out: &mut Vec<u8>) {
+    let Shared { mailboxes, gauge, advance, .. } = shared;
+
+    match event {
+        Event::Input(bytes) => {
+            bytes.chunks(MAX_PAYLOAD_BYTES).for_each(|chunk| frames::put(&Up::Input(client), chunk, out));
+            gauge.note_sent(bytes.len(), &Up::Heartbeat, out);
+        }
+        Event::Opened(opening) => {
+            let Opening { caller, entrance, ticket, mailbox } = *opening;
+            mailbox.window.share(advance);
+            mailboxes.borrow_mut().insert(id, mailbox);
+
+            if let Some(ticket) = ticket {
+                Preface::put(&Up::Ticket, &ticket, out);
+            }
+            frames::put(&Up::Opened(client, caller), &frames::payload_of(entrance), out);
+        }
+        Event::InputEnded => frames::put(&Up::InputEnded(client), &[], out),
+        Event::Written { bytes, has_arrived } => frames::put(&Up::Written { client, bytes, has_arrived }, &[], out),
+        Event::Leaving(_) | Event::ReplyWindow(_) | Event::Lost => {
+            unreachable!("only the leader's end of a link sends it")
+        }
+        Event::Closed => {
+            // The leader does not know a connection that was abandoned before its first turn.
+            if mailboxes.borrow_mut().remove(&id).is_some() {
+                frames::put(&Up::Closed(client), &[], out);
+            }
+        }
     }
 }

@@ -1,6 +1,7 @@
 //! Both ends of a link, with a network in memory between them, in virtual time. The tests play the executor and the connections.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::io;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -24,6 +25,9 @@ use crate::upstream::{Event, Events, Mailbox, Opening, Switch, Upstream};
 const MIB: usize = 1 << 20;
 const FAST: f64 = 1e9;
 const ID: ClientId = ClientId(1);
+/// A write waits once the network holds what it carries in this time, and the socket's buffer is full.
+const QUEUE: Duration = Duration::from_millis(200);
+const SOCKET_BYTES: usize = 128 << 10;
 
 /// The follower's node, and all behind it.
 struct Network {
@@ -55,6 +59,9 @@ impl Network {
             while let Ok(length @ 1..) = from.read(&mut packet).await {
                 free_at = free_at.max(Instant::now()) + Duration::from_secs_f64(length as f64 / bytes_per_second);
                 let _ = packets.send((free_at + delay, packet[..length].to_vec())).await;
+                if free_at > Instant::now() + QUEUE {
+                    sleep_until(free_at - QUEUE).await;
+                }
             }
         });
         spawn_local(async move {
@@ -79,7 +86,7 @@ impl Node for Network {
     }
 
     async fn dial(&self, _: u64, _: &str) -> io::Result<Stream> {
-        let [(ours, near), (theirs, far)] = [(); 2].map(|()| tokio::io::duplex(MIB));
+        let [(ours, near), (theirs, far)] = [(); 2].map(|()| tokio::io::duplex(SOCKET_BYTES));
         let [(from_near, to_near), (from_far, to_far)] = [near, far].map(tokio::io::split);
         self.carry(from_near, to_far);
         self.carry(from_far, to_near);
@@ -147,7 +154,7 @@ impl Relay {
         let opened =
             Event::Opened(Box::new(Opening { caller, entrance: None, ticket: None, mailbox: Rc::clone(&mailbox) }));
         upstream.send((ID, opened)).await.unwrap();
-        let Some((ID, Event::Opened(opening))) = events.recv().await else { panic!("it was not relayed") };
+        let Some((_, Event::Opened(opening))) = events.recv().await else { panic!("it was not relayed") };
         Self { network, serving, upstream, mailbox, events, of_link: opening.mailbox }
     }
 
@@ -199,6 +206,81 @@ async fn a_narrow_link_is_kept_busy_and_its_queue_stays_short() {
         assert!(most_bytes <= 8 * WINDOW_BYTES, "{most_bytes}");
     })
     .await;
+}
+
+/// Clients open a connection, send a request, and close it after five seconds unless all of that has arrived.
+struct Crowd {
+    upstream: Upstream,
+    /// The bytes that are missing at the leader, by the port of the client.
+    missing: RefCell<BTreeMap<u16, usize>>,
+}
+
+impl Crowd {
+    const TIMEOUT: Duration = Duration::from_secs(5);
+
+    /// Returns whether the request has arrived in time.
+    async fn send(self: Rc<Self>, port: u16, size_bytes: usize) -> bool {
+        let id = ClientId(port.into());
+        let caller = Caller::at(([127, 0, 0, 1], port).into());
+        let opening = Opening { caller, entrance: None, ticket: None, mailbox: Rc::default() };
+        self.missing.borrow_mut().insert(port, size_bytes);
+
+        let deadline = Instant::now() + Self::TIMEOUT;
+        for event in [Event::Opened(Box::new(opening)), Event::Input(BytesMut::zeroed(size_bytes))] {
+            self.upstream.send((id, event)).await.unwrap();
+        }
+        sleep_until(deadline).await;
+
+        let has_arrived = self.missing.borrow()[&port] == 0;
+        for event in [Event::InputEnded, Event::Closed] {
+            self.upstream.send((id, event)).await.unwrap();
+        }
+        has_arrived
+    }
+
+    async fn receive(self: Rc<Self>, mut events: Events) {
+        let mut ports = BTreeMap::new();
+        while let Some((id, event)) = events.recv().await {
+            if let Event::Opened(opening) = event {
+                ports.insert(id, opening.caller.address.port());
+            } else if let Event::Input(input) = event {
+                *self.missing.borrow_mut().get_mut(&ports[&id]).unwrap() -= input.len();
+            }
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_overloaded_link_carries_small_requests_and_those_of_clients_that_wait() {
+    const BYTES_PER_SECOND: usize = 200_000;
+
+    for (size_bytes, factor) in [(40_000, 2), (40_000, 10), (2_000, 2), (2_000, 10)] {
+        locally(async {
+            let relay = Relay::open(30, BYTES_PER_SECOND as f64).await;
+            let crowd = Rc::new(Crowd { upstream: relay.upstream, missing: RefCell::default() });
+            spawn_local(Rc::clone(&crowd).receive(relay.events));
+
+            let mut ports = 2..u16::MAX;
+            let mut send = |size_bytes| spawn_local(Rc::clone(&crowd).send(ports.next().unwrap(), size_bytes));
+            let (mut small, mut large) = (Vec::new(), Vec::new());
+            for _ in 0..300 {
+                small.push(send(100));
+                large.extend((0..factor * BYTES_PER_SECOND / size_bytes / 10).map(|_| send(size_bytes)));
+                sleep(Duration::from_millis(100)).await;
+            }
+
+            // Those of ten seconds, after the first timeouts and before the queue drains.
+            let mut arrived_bytes = 0;
+            for request in large.drain(large.len() * 2 / 5..large.len() * 11 / 15) {
+                arrived_bytes += usize::from(request.await.unwrap()) * size_bytes;
+            }
+            assert!(arrived_bytes >= 8 * BYTES_PER_SECOND, "{arrived_bytes} with {size_bytes} bytes, {factor} times");
+            for request in small {
+                assert!(request.await.unwrap(), "{size_bytes} bytes, {factor} times");
+            }
+        })
+        .await;
+    }
 }
 
 #[tokio::test(start_paused = true)]
