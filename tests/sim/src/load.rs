@@ -13,6 +13,7 @@ use crate::checkers::serving::{self, Purpose};
 use crate::coverage::Count;
 use crate::healthy::converge;
 use crate::network::Conditions;
+use crate::random::Random;
 use crate::scenario::{Bottleneck, LoadPlan};
 use crate::time::{MILLIS, SECONDS, Time};
 use crate::world::World;
@@ -32,6 +33,8 @@ const ONSET_TIME: Time = 12 * SECONDS;
 /// Longer than an impatient client waits, and well within the usual timeout.
 const PAUSE: Time = 2_200 * MILLIS;
 const IMPATIENT_TIMEOUT: Duration = Duration::from_millis(1_500);
+
+const REDIS_IS_SERVED: &str = "Modest Redis clients are served under overload";
 
 struct Load<'a> {
     world: &'a mut World,
@@ -61,6 +64,10 @@ pub(crate) fn play(world: &mut World, plan: LoadPlan) {
     load.pause(leader, Some(impatient));
     load.slow_down(5, 5 * SECONDS);
     load.overload();
+    // A batch of Redis writes is one command, so they would not overload a slow state machine.
+    if plan.bottleneck != Bottleneck::Applying {
+        load.overload_with_redis();
+    }
 
     let kept = if load.world.leader() == Some(leader) { Ok(()) } else { Err(format!("n{} was replaced", leader + 1)) };
     load.world.require_property("Load causes no election", kept);
@@ -121,13 +128,65 @@ impl Load<'_> {
         self.offer(rate, ONSET_TIME);
 
         let steady = self.world.now..self.world.now + 5 * SECONDS;
-        self.offer(rate, 5 * SECONDS);
+        for _ in 0..5 {
+            self.write_redis_beside();
+            self.offer(rate, SECONDS);
+        }
         let trouble = (0..self.world.scenario.nodes).find_map(|node| self.trouble_of(node));
         self.world.require_property("Shedding is no sickness", trouble.map_or(Ok(()), Err));
         self.recover();
 
         let useful = serving::check_useful(&self.world.crowd.ended, &steady, 5 * CAPACITY * 8 / 10);
         self.world.require_property("Overload leaves useful work", useful);
+        let served = serving::check_modest_served(self.world.redis_writes(), &steady);
+        self.world.require_property(REDIS_IS_SERVED, served);
+    }
+
+    /// The load comes from Redis clients. Nothing refuses them, and each closes its connection when it gives up.
+    fn overload_with_redis(&mut self) {
+        self.world.checkers.alarms.note_everywhere(Circumstance::Overload);
+        let begin = self.world.now;
+        self.offer_redis(ONSET_TIME);
+
+        // It is as large as those of the load, and must outlast them.
+        self.world.offer_redis(Purpose::Piped, &[b"SET", b"piped", VALUE]);
+        let steady = self.world.now..self.world.now + 10 * SECONDS;
+        self.offer_redis(10 * SECONDS);
+        let whole = begin..self.world.now;
+
+        // What waits is served or given up within the timeout.
+        self.world.run_until(self.world.now + 6 * SECONDS);
+        self.recover();
+
+        let useful = serving::check_redis_useful(self.world.redis_writes(), &steady, 10 * CAPACITY * 8 / 10);
+        self.world.require_property("Overload leaves useful work", useful);
+        let served = serving::check_modest_served(self.world.redis_writes(), &whole);
+        self.world.require_property(REDIS_IS_SERVED, served);
+        let others = serving::check_served(&self.world.crowd.ended, &whole);
+        self.world.require_property("A crowd of Redis clients leaves room for others", others);
+    }
+
+    fn offer_redis(&mut self, lasts: Time) {
+        let rate = CAPACITY * self.plan.overload_factor;
+
+        for number in 0..rate * lasts / SECONDS {
+            if self.world.violation.is_some() {
+                return;
+            }
+
+            self.world.offer_redis(Purpose::Load, &[b"SET", b"load", &distinct_value(number)]);
+            if number % rate == 0 {
+                self.write_beside();
+                self.write_redis_beside();
+            }
+            self.world.run_until(self.world.now + SECONDS / rate);
+        }
+    }
+
+    fn write_redis_beside(&mut self) {
+        let small = self.world.now.to_string();
+        self.world.offer_redis(Purpose::Bystander, &[b"SET", b"beside", small.as_bytes()]);
+        self.world.offer_redis(Purpose::Renewal, &[b"PEXPIRE", b"beside", b"60000"]);
     }
 
     fn recover(&mut self) {
@@ -198,6 +257,12 @@ impl Load<'_> {
             }
         }
     }
+}
+
+/// The log has only the bytes of a Redis value that have changed, so no two neighbours may be alike.
+fn distinct_value(number: u64) -> Vec<u8> {
+    let mut random = Random::new(number, 71);
+    VALUE.iter().map(|_| random.bits() as u8).collect()
 }
 
 fn large_write() -> Command {

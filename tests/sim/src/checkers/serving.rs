@@ -21,6 +21,8 @@ pub(crate) enum Purpose {
     /// The occasional write of another client.
     Bystander,
     Renewal,
+    /// A Redis client that closes its half of the connection at once, and waits for as long as it takes.
+    Piped,
 }
 
 #[derive(Debug)]
@@ -31,6 +33,34 @@ pub(crate) struct EndedWrite {
     pub(crate) node: usize,
     /// `None` if the store has replied.
     pub(crate) error: Option<Error>,
+}
+
+/// A write of a Redis client, which either gets its reply or gives up.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct RedisWrite {
+    pub(crate) purpose: Purpose,
+    pub(crate) began: Time,
+    pub(crate) answered: Option<Time>,
+}
+
+/// All Redis writes that began in `period` were answered, except those of the load.
+pub(crate) fn check_modest_served(writes: &[RedisWrite], period: &Range<Time>) -> Verdict {
+    let is_modest = |write: &&RedisWrite| write.purpose != Purpose::Load && period.contains(&write.began);
+    let mut modest = writes.iter().filter(is_modest).peekable();
+    modest.peek().ok_or("no Redis write was offered")?;
+
+    match modest.find(|write| write.answered.is_none()) {
+        Some(write) => Err(format!("a Redis write ({:?}) of {} ms gets no reply", write.purpose, write.began / MILLIS)),
+        None => Ok(()),
+    }
+}
+
+/// In `period`, at least `least` Redis writes of the load were answered.
+pub(crate) fn check_redis_useful(writes: &[RedisWrite], period: &Range<Time>, least: u64) -> Verdict {
+    let answers = writes.iter().filter(|write| write.purpose == Purpose::Load).filter_map(|write| write.answered);
+    let succeeded = answers.filter(|answered| period.contains(answered)).count() as u64;
+
+    if succeeded < least { Err(format!("{succeeded} Redis writes succeed, and {least} are due")) } else { Ok(()) }
 }
 
 /// All writes that began in `period` have succeeded.

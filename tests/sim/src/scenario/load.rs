@@ -2,7 +2,7 @@
 
 use kv_store::Policy;
 
-use super::{Scenario, Settings, USUAL_LIMIT_BYTES};
+use super::{RedisPlan, Scenario, Settings, USUAL_LIMIT_BYTES};
 use crate::random::Random;
 use crate::time::MILLIS;
 
@@ -59,12 +59,22 @@ impl Scenario {
             ..self.settings
         };
 
+        let redis = RedisPlan {
+            has_receipts: true,
+            has_scripts: false,
+            large_batches: 0,
+            mishap_per_mille: 0,
+            oblivious_per_mille: 0,
+            has_long_string: false,
+            has_lease_reads: false,
+        };
+
         Self {
             nodes: self.nodes.min(5),
             joining_nodes: 0,
             twin: None,
             has_users: false,
-            redis: None,
+            redis: Some(redis),
             operations: 0,
             settings,
             faults: Vec::new(),

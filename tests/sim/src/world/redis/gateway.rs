@@ -15,7 +15,7 @@ use raft_core::{Raft, Term};
 use raft_node::Failure;
 use raft_node::testing::guards::Circumstance;
 use redis_engine::{
-    ClientEvent, ClientId, Clock, Closures, Dispatch, Event, Executor, Reason, Request, Round, Settings, Setup,
+    Cause, ClientEvent, ClientId, Clock, Closures, Dispatch, Event, Executor, Reason, Request, Round, Settings, Setup,
 };
 use redis_state::{Entry, Progress};
 use tokio::sync::oneshot::{self, error::TryRecvError};
@@ -97,6 +97,10 @@ impl Epoch {
             world.coverage.add(Count::RedisNotResumed, closures.count);
             world.trace.line(world.now, || format!("an executor closes a connection: {}", reason.text));
 
+            // Its client has left, which is all the reason that it takes. Runs under load check that no other is closed.
+            if reason.cause == Cause::Abandoned {
+                continue;
+            }
             let failover = self.has_resumed.then_some(Circumstance::Failover);
             world.judge_guard_with(node, guard_of_closure(reason.cause), &reason.text, failover);
         }
@@ -295,8 +299,8 @@ impl Redis {
         let mut all = Vec::from_iter(
             dispatches.into_iter().map(|next| (next.delivery.client, Downward::Dispatch(Box::new(next)))),
         );
-        // A link reports this only now and then.
-        if self.random.chance(100) {
+        // A link reports this only now and then. The thousands of connections under load have no use for it.
+        if world.scenario.load.is_none() && self.random.chance(100) {
             all.extend(epoch.connections.keys().map(|id| (*id, Downward::Settled(epoch.executor.settled()))));
         }
 
@@ -315,8 +319,8 @@ impl Redis {
         world.coverage.add(Count::RedisReadOnly, is_read_only.into());
         let start = Duration::from_secs(1_700_000_000) + Duration::from_nanos(self.random.below(2 * SECONDS));
         let clock = Box::new(SimClock { now: Rc::clone(&self.now), start });
-        let settings =
-            Settings { has_receipts: self.plan.has_receipts, buffer_bytes: BUFFER_BYTES, ..Settings::default() };
+        let buffer_bytes = if world.scenario.load.is_some() { Settings::default().buffer_bytes } else { BUFFER_BYTES };
+        let settings = Settings { has_receipts: self.plan.has_receipts, buffer_bytes, ..Settings::default() };
         let setup = Setup { is_read_only, patience: Some(Duration::from_secs(1)), ..Setup::default() };
         let mut executor = Executor::start(draft, settings, clock, self.random.bits(), setup);
         // With a long one, no renewed proof shows an executor that it was replaced.

@@ -8,6 +8,7 @@
 //! | `leaving` | what becomes of the commands of a client that has timed out |
 //! | `pushes` | the clients that subscribe and that cache |
 //! | `commands` | what clients send, and what the checkers learn from the replies |
+//! | `crowd` | the clients of a run under load |
 //! | `probes` | reads that meet uncommitted writes on purpose |
 //!
 //! A follower's relay only moves bytes, so here it is a part of the connection. All choices come from a stream of their own, and
@@ -15,6 +16,7 @@
 
 mod clients;
 mod commands;
+mod crowd;
 mod gateway;
 mod leaving;
 mod probes;
@@ -31,6 +33,7 @@ use redis_resp::Reply;
 use redis_state::Progress;
 
 use self::clients::Client;
+use self::crowd::Crowd;
 use self::gateway::Gateway;
 use self::leaving::Left;
 use self::probes::Prober;
@@ -57,6 +60,8 @@ pub(crate) enum RedisEvent {
     Resume { connection: ClientId },
     /// A client's timer.
     Client { client: usize, serial: u64 },
+    /// The timeout of a write under load.
+    GiveUp { connection: ClientId },
 }
 
 /// What a connection learns from its executor.
@@ -79,6 +84,7 @@ pub(crate) struct Redis {
     /// a later epoch that has the same number.
     late_parts: BTreeMap<u64, (u64, Bytes)>,
     clients: Vec<Client>,
+    crowd: Crowd,
     left: BTreeMap<ClientId, Left>,
     prober: Prober,
     /// What the client that caches has read, until it is invalidated.
@@ -100,6 +106,7 @@ impl Redis {
             gateways: BTreeMap::new(),
             late_parts: BTreeMap::new(),
             clients: clients::all(),
+            crowd: Crowd::default(),
             left: BTreeMap::new(),
             prober: Prober::default(),
             cached: None,
@@ -148,7 +155,11 @@ impl World {
         self.with_redis(|redis, world| match event {
             RedisEvent::Turn { node } => redis.turn(world, node),
             RedisEvent::ToExecutor { node, connection, what } => redis.reach_executor(world, node, connection, what),
+            RedisEvent::ToClient { connection, what } if redis.crowd.has(connection) => {
+                redis.reach_crowd(world, connection, what)
+            }
             RedisEvent::ToClient { connection, what } => redis.reach_client(world, connection, what),
+            RedisEvent::GiveUp { connection } => redis.give_up(world, connection),
             RedisEvent::Resume { connection } => redis.resume(world, connection),
             RedisEvent::Client { client, serial } => redis.client_acts(world, client, serial),
         });
