@@ -5,4 +5,5 @@ mod distance;
 mod narrow_link;
 mod overload;
 mod redis_failover;
+mod redis_overload;
 mod silence;
