@@ -60,6 +60,7 @@ fn a_small_write_passes_a_crowd_of_large_ones_and_all_are_served() {
 
         rig.pass(10 * SECOND);
         assert!(rig.calls.values().all(|call| call.answered_at.is_some()), "{form}");
+        assert_eq!(rig.executor.statistics().errors, 0, "{form}");
     }
 }
 
@@ -78,7 +79,7 @@ fn reads_and_giving_back_need_no_turn() {
         (&if_mine("\"PEXPIRE\", KEYS[1], 900000"), ":900"),
         ("SET lock other", ":60"),
     ] {
-        let mut rig = with_crowd(SET);
+        let mut rig = with_crowd(SCRIPT_THAT_DELETES_FIRST);
         rig.call(requests, PATIENT);
 
         let reply = rig.ask("EVAL 'return redis.call(\"TTL\", KEYS[1])' 1 lock", TIMEOUT);
@@ -194,10 +195,10 @@ fn no_modest_write_fails_beside_a_greedy_pipeline() {
 #[test]
 fn nobody_is_read_while_the_writes_that_wait_fill_their_share_of_the_buffers() {
     let mut rig = Rig::new(Settings { buffer_bytes: 8 << 20, ..Settings::default() });
-    while !rig.executor.is_congested() {
+    for writers in 1..=13 {
         write(&mut rig, SET, 100_000, PATIENT);
+        assert_eq!(rig.executor.is_congested(), writers == 13);
     }
-    assert_eq!(rig.calls.len(), 13);
 
     rig.pass(SECOND);
     assert!(!rig.executor.is_congested());

@@ -4,9 +4,11 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use redis_engine::{Anybody, ClientId, Executor, Peer, Request, Settings};
+use redis_engine::{
+    Anybody, ClientEvent, ClientId, Event, Executor, InputBudget, Peer, Request, Session, SessionId, Settings, Setup,
+};
 use redis_resp::Reply;
-use redis_state::{Entry, State};
+use redis_state::{Entry, FIELD_EXPIRY_LEVEL, State};
 
 use crate::commits::TestClock;
 use crate::support::text;
@@ -68,10 +70,12 @@ impl Rig {
     pub(crate) fn new(settings: Settings) -> Self {
         let mut state = State::default();
         let clock = TestClock::default();
+        state.set_feature_level(FIELD_EXPIRY_LEVEL);
         let epoch = state.apply(&Entry::Begin.encode()).epoch;
+        let setup = Setup { patience: Some(Duration::ZERO), ..Setup::default() };
 
         Self {
-            executor: Executor::new(state.draft(epoch).unwrap(), settings, Box::new(clock.clone()), 1),
+            executor: Executor::start(state.draft(epoch).unwrap(), settings, Box::new(clock.clone()), 1, setup),
             state,
             clock,
             asked: VecDeque::new(),
@@ -92,7 +96,9 @@ impl Rig {
         self.calls.insert(id, Call { requests: count, received: Vec::new(), has_left: false, answered_at: None });
         self.timeouts.insert((self.now() + timeout, id));
 
-        self.executor.handle_connected(id, Peer { address: ([127, 0, 0, 1], 1).into(), user: Arc::new(Anybody) });
+        let peer = Peer { address: ([127, 0, 0, 1], 1).into(), user: Arc::new(Anybody) };
+        let (ticket, _) = Session::new(SessionId { gateway: 1, connection: id.0 }, InputBudget::within(0)).attach(1);
+        self.executor.step(Event::Client(id, ClientEvent::opened(peer, Some(ticket))));
         self.executor.handle_input(id, encode(requests).as_slice().into());
         self.flush();
         id
