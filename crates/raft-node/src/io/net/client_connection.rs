@@ -46,7 +46,7 @@ pub(super) async fn serve(connection: StreamConnection, caller: Caller, context:
     let id = ConnectionId(context.slots.counts.clients_ever.fetch_add(1, Ordering::Relaxed) as u64);
     let max_requests = if caller.is_relayed { MAX_RELAYED_REQUESTS } else { limits.max_requests_in_flight };
     let permits = Semaphore::new(max_requests);
-    let unread = Arc::new(Unread::new(limits, &context.slots.counts));
+    let unread = Arc::new(Unread::new(limits, &context.slots.counts, &caller));
     let closing = CancellationToken::new();
     let (frames, queued) = mpsc::channel(2 * max_requests + MAX_WAITING_PUSHES);
     let handle = ClientHandle { frames, unread: Arc::clone(&unread), closing: closing.clone() };
@@ -127,7 +127,7 @@ async fn write_replies(
             return;
         }
         buffer.clear();
-        unread.take(size_bytes);
+        unread.take(size_bytes - pushed_bytes);
         permits.add_permits(count);
         if pushed > 0 {
             let pushed = ClientReport::Event(id, ClientEvent::Pushed { frames: pushed, size_bytes: pushed_bytes });

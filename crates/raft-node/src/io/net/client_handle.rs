@@ -3,11 +3,12 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use raft_net::Frame;
+use raft_net::{Frame, FrameKind};
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 use crate::config::Limits;
+use crate::server::caller::Caller;
 
 /// Totals over all clients.
 #[derive(Debug, Default)]
@@ -68,7 +69,8 @@ pub(crate) struct ClientHandle {
     pub(super) closing: CancellationToken,
 }
 
-/// The bytes sent to one client that it has not read.
+/// The bytes of the responses that one client has not read. Pushed frames are not among them: a service waits until earlier ones are
+/// written, so they need no client to be disconnected.
 #[derive(Debug)]
 pub(super) struct Unread {
     bytes: AtomicUsize,
@@ -77,7 +79,13 @@ pub(super) struct Unread {
 }
 
 impl Unread {
-    pub(super) fn new(limits: Limits, counts: &Arc<Counts>) -> Self {
+    pub(super) fn new(limits: Limits, counts: &Arc<Counts>, caller: &Caller) -> Self {
+        // A gateway always reads, and bounds its requests itself. Closing its connection would hit all the clients that share it.
+        if caller.is_relayed {
+            let limits = Limits { max_unread_reply_bytes: usize::MAX, ..limits };
+            return Self { bytes: AtomicUsize::new(0), limits, counts: Arc::default() };
+        }
+
         Self { bytes: AtomicUsize::new(0), limits, counts: Arc::clone(counts) }
     }
 
@@ -104,7 +112,7 @@ impl Drop for Unread {
 impl ClientHandle {
     /// Queues a frame. `Err` is the reason to close the connection instead.
     pub(crate) fn reply(&self, frame: Frame) -> Result<(), &'static str> {
-        if !self.unread.add(frame.size_bytes()) {
+        if frame.kind != FrameKind::Push && !self.unread.add(frame.size_bytes()) {
             return Err("the client does not read its responses");
         }
         // The queue is full only if there were more responses than requests.
@@ -125,7 +133,7 @@ mod tests {
     #[test]
     fn unread_responses_of_all_clients_are_bounded() {
         let counts = Arc::new(Counts::default());
-        let client = || Unread::new(Limits::default(), &counts);
+        let client = || Unread::new(Limits::default(), &counts, &Caller::default());
         let most = Limits::default().max_unread_reply_bytes;
         let stuck: Vec<Unread> = (0..32).map(|_| client()).collect();
         assert!(stuck.iter().all(|client| client.add(most / 32 + 1)));
@@ -139,5 +147,22 @@ mod tests {
         assert!(reads.add(1 << 20) && reads.add(1 << 20));
         drop(reads);
         assert_eq!(counts.unread_bytes.load(Ordering::Relaxed), 0);
+    }
+
+    #[test]
+    fn events_and_the_responses_for_gateways_get_nobody_disconnected() {
+        let counts = Arc::new(Counts::default());
+        let limits = Limits { max_unread_reply_bytes: 1_000, ..Limits::default() };
+        let gateway = Caller { is_relayed: true, ..Caller::default() };
+
+        for (caller, kind) in [(Caller::default(), FrameKind::Push), (gateway, FrameKind::Response)] {
+            let (frames, _queued) = mpsc::channel(3);
+            let unread = Arc::new(Unread::new(limits, &counts, &caller));
+            let handle = ClientHandle { frames, unread, closing: CancellationToken::new() };
+            for _ in 0..3 {
+                assert_eq!(handle.reply(Frame::new(kind, &(), vec![0; 2_000].into())), Ok(()), "{kind:?}");
+            }
+            assert_eq!(counts.unread_bytes.load(Ordering::Relaxed), 0, "they take no room from other clients");
+        }
     }
 }
