@@ -38,6 +38,7 @@ impl CallKind {
             ApiCall::Watch { .. }
             | ApiCall::Unwatch(_)
             | ApiCall::EndTransfer(_)
+            | ApiCall::Credit(_)
             | ApiCall::Progress
             | ApiCall::Inquiry(_)
             | ApiCall::Status(_)

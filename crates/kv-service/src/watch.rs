@@ -33,6 +33,7 @@ use raft_node::metrics::Limit;
 use raft_node::{ConnectionId, IMMEDIATELY, Replies};
 
 use self::backlog::Backlogs;
+pub(crate) use self::backlog::Reader;
 use self::cursor::{Cursor, Portion};
 pub(crate) use self::events::Filter;
 use self::events::{encode_frames, event_bytes};
@@ -256,7 +257,8 @@ impl Watches {
         self.pending.extract_if(all_of(connection), |_, _| true).for_each(drop);
         let ids: Vec<RequestId> = self.watches.range(all_of(connection)).map(|(id, _)| *id).collect();
         ids.into_iter().for_each(|id| self.end(id, None, replies));
-        self.backlogs.remove(connection);
+        // What was on its way to a gateway may have held up the watches of other connections.
+        self.can_serve |= self.backlogs.remove(connection);
     }
 
     /// Ends the watches that have started, on the connections that `is_ended` selects.
@@ -278,6 +280,12 @@ impl Watches {
     /// Frames that were pushed to a connection have been written.
     pub(crate) fn note_written(&mut self, connection: ConnectionId, frames: usize, size_bytes: usize) {
         self.can_serve |= self.backlogs.subtract(connection, frames, size_bytes);
+    }
+
+    /// The reader of a connection has room for so many more bytes.
+    pub(crate) fn add_credit(&mut self, connection: ConnectionId, size_bytes: u32, reader: Reader) {
+        self.backlogs.add_credit(connection, size_bytes, reader);
+        self.can_serve = true;
     }
 
     /// The oldest state whose changes since then a watch has still to receive.
@@ -327,8 +335,9 @@ impl Watches {
         for (filter, EventBatch { first, events }) in self.new_events(store, first, current) {
             let size_bytes: usize = events.iter().map(event_bytes).sum();
             let frames = if size_bytes > MAX_BATCH_BYTES { Vec::new() } else { encode_frames(events, filter.format) };
+            let before_last_bytes = frames.iter().rev().skip(1).map(Bytes::len).sum();
             for id in self.synced.with_filter(&filter) {
-                if frames.is_empty() || !self.backlogs.has_room(id) {
+                if frames.is_empty() || !self.backlogs.has_room_after(id, before_last_bytes) {
                     self.mark_unsynced(id, first);
                     continue;
                 }

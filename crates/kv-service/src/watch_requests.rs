@@ -13,7 +13,7 @@ use crate::context::Context;
 use crate::errors::{denied, rejection};
 use crate::request::{ClientRequest, PendingRead, RequestId, Waiting};
 use crate::users::{Callers, Rights};
-use crate::watch::{Filter, Watches, check_retained};
+use crate::watch::{Filter, Reader, Watches, check_retained};
 
 /// A node without a leader for this long may be cut off, so its watches are cancelled and their clients use another
 /// node. Relayed watches wait instead: not all clients of etcd resume a watch, and those that want a leader say so.
@@ -113,6 +113,19 @@ impl WatchRequests {
 
     pub(crate) fn request_progress(&mut self, id: RequestId) {
         self.watches.request_progress(id);
+    }
+
+    /// Lets the watches of a connection go on, and responds.
+    pub(crate) fn add_credit(
+        &mut self,
+        id: RequestId,
+        size_bytes: u32,
+        callers: &Callers,
+        context: &mut Context<'_, '_>,
+    ) {
+        let reader = if callers.is_relayed(id.connection) { Reader::Gateway } else { Reader::Client };
+        self.watches.add_credit(id.connection, size_bytes, reader);
+        context.reply(id, Ok(ResponseBody::Unwatched));
     }
 
     pub(crate) fn note_written(&mut self, connection: ConnectionId, frames: usize, size_bytes: usize) {

@@ -57,7 +57,9 @@ impl Admin {
 
         match call {
             // Clients probe a silent connection with this.
-            ApiCall::Unwatch(_) | ApiCall::EndTransfer(_) => return Ok(Some((ResponseBody::Unwatched, Bytes::new()))),
+            ApiCall::Unwatch(_) | ApiCall::EndTransfer(_) | ApiCall::Credit(_) => {
+                return Ok(Some((ResponseBody::Unwatched, Bytes::new())));
+            }
             ApiCall::Status(_) => return Ok(Some(status(node))),
             // `raftctl health` scans a range that can have no keys, and therefore needs no right.
             ApiCall::Read(read @ AnyRead::V1 { .. }, _) if read.right() == Right::None => {

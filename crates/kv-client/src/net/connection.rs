@@ -327,7 +327,16 @@ async fn read_frames(
     let reason = loop {
         match codec.decode(&mut buffer) {
             Ok(Some(frame)) => match (in_flight.deliver(&frame), &purpose) {
-                (Ok(false), Purpose::Stream(frames)) if frames.send(frame).await.is_err() => return,
+                (Ok(false), Purpose::Stream(frames)) => {
+                    // A large frame shares the buffer, which each of thousands of streams would keep at that size.
+                    if frame.size_bytes() > LARGE_BYTES {
+                        buffer = BytesMut::from(&*buffer);
+                    }
+                    if frames.send(frame).await.is_err() {
+                        return;
+                    }
+                    continue;
+                }
                 (Ok(_), _) => continue,
                 (Err(reason), _) => break reason,
             },

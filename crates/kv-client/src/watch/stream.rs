@@ -2,6 +2,9 @@
 //!
 //! Nothing is buffered for a watch: if the reader is slow, the node waits, and continues from its history. The stream does
 //! not resume at another node; [`KeysWatch`](crate::KeysWatch) does that for one watch.
+//!
+//! A gateway has thousands of streams, whose clients may stop reading for any time. So its streams are *paced*: the node pushes only
+//! what it has credit for, and the connection itself never fills up.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,6 +29,10 @@ use crate::net::race::Race;
 
 /// How many frames wait for the reader. One has some 64 KiB, or one large change.
 const MAX_FRAMES: usize = 16;
+/// How much the node may push ahead on a paced stream: a frame that the reader passes on, and the next.
+const CREDIT_BYTES: usize = 128 << 10;
+/// How many frames wait for the reader of a paced stream: more than its credit covers, however small they are.
+const MAX_PACED_FRAMES: usize = CREDIT_BYTES / 16;
 
 /// Identifies a watch of a stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -66,6 +73,8 @@ pub struct WatchStream {
     timeout: Duration,
     /// What is expected under each ID. Everything else is dropped.
     expected: BTreeMap<u64, Expected>,
+    /// The pushed bytes that the reader has taken since it last gave credit.
+    taken_bytes: usize,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,17 +89,39 @@ impl Client {
     /// # Errors
     /// [`ErrorKind::Unavailable`] if none is reachable, or why the client cannot authenticate.
     pub async fn watch_stream(&self) -> Result<WatchStream, Error> {
+        self.open_stream(MAX_FRAMES).await
+    }
+
+    /// The same for a gateway. The watches of this stream wait until its reader calls [`WatchStream::give_credit`].
+    #[doc(hidden)]
+    pub async fn paced_watch_stream(&self) -> Result<WatchStream, Error> {
+        let stream = self.open_stream(MAX_PACED_FRAMES).await?;
+        stream.post_credit(CREDIT_BYTES);
+        Ok(stream)
+    }
+
+    async fn open_stream(&self, max_frames: usize) -> Result<WatchStream, Error> {
         let deadline = Instant::from_std(self.deadline());
-        let connected = self.connect_stream(deadline).await;
+        let connected = self.connect_stream(max_frames, deadline).await;
         let (connection, frames) = connected.map_err(|reason| StartFailure::Unreachable(reason).into_error())?;
         if let Some(credentials) = &self.shared.credentials {
             credentials.log_in(&connection, 0, deadline).await.map_err(watch_error)?;
         }
-        Ok(WatchStream { connection, frames, timeout: self.shared.state.config.timeout, expected: BTreeMap::new() })
+        Ok(WatchStream {
+            connection,
+            frames,
+            timeout: self.shared.state.config.timeout,
+            expected: BTreeMap::new(),
+            taken_bytes: 0,
+        })
     }
 
     /// Dials one endpoint after the other, and then waits for those that are slow.
-    async fn connect_stream(&self, deadline: Instant) -> Result<(Arc<Connection>, mpsc::Receiver<Frame>), String> {
+    async fn connect_stream(
+        &self,
+        max_frames: usize,
+        deadline: Instant,
+    ) -> Result<(Arc<Connection>, mpsc::Receiver<Frame>), String> {
         let (state, pool) = (&self.shared.state, &self.shared.pool);
         let mut untried = state.endpoints_in_any_order().take(state.config.endpoints.len());
         let mut race = Race::new();
@@ -101,7 +132,7 @@ impl Client {
                 (None, Some(slow)) => (slow, deadline),
                 (None, None) => break,
             };
-            match pool.race_for_stream(&mut race, &address, MAX_FRAMES, until).await {
+            match pool.race_for_stream(&mut race, &address, max_frames, until).await {
                 Ok(connected) => return Ok(connected),
                 Err(failure) => reason = failure,
             }
@@ -139,6 +170,24 @@ impl WatchStream {
         self.post(disguise::op_request(&OpRequest::Progress), Expected::Progress);
     }
 
+    /// Whether the reader of a paced stream has taken so much that the node may be waiting for credit.
+    #[doc(hidden)]
+    pub const fn needs_credit(&self) -> bool {
+        self.taken_bytes >= CREDIT_BYTES / 2
+    }
+
+    /// Lets the node push as much as the reader has taken. To be called once that has left the reader's memory.
+    #[doc(hidden)]
+    pub fn give_credit(&mut self) {
+        let taken_bytes = std::mem::take(&mut self.taken_bytes);
+        self.post_credit(taken_bytes);
+    }
+
+    fn post_credit(&self, size_bytes: usize) {
+        let (body, payload) = disguise::op_request(&OpRequest::Credit(size_bytes.try_into().unwrap_or(u32::MAX)));
+        self.connection.post(body, payload, self.timeout);
+    }
+
     fn post(&mut self, (body, payload): (RequestBody, Bytes), expected: Expected) -> u64 {
         let id = self.connection.post(body, payload, self.timeout);
         self.expected.insert(id, expected);
@@ -164,6 +213,7 @@ impl WatchStream {
             let frame = if self.connection.is_open() { self.frames.recv().await } else { self.frames.try_recv().ok() };
             let frame = frame.ok_or_else(|| Error::new(ErrorKind::Unavailable, self.connection.close_reason()))?;
             let read = if frame.kind == FrameKind::Push {
+                self.taken_bytes = self.taken_bytes.saturating_add(frame.size_bytes());
                 self.read_push(&frame)?
             } else {
                 self.read_response(&frame)?.map(Relayed::Message)

@@ -44,6 +44,7 @@ impl Description {
             ApiCall::Backup(BackupPart::Next(_))
             | ApiCall::CopyLog(_)
             | ApiCall::EndTransfer(_)
+            | ApiCall::Credit(_)
             | ApiCall::Read(..)
             | ApiCall::ReadAt(..)
             | ApiCall::ListAnnex(..)

@@ -82,6 +82,7 @@ impl ClientService {
                 self.watches.end(&request, number, context);
             }
             ApiCall::Progress => self.watches.request_progress(id),
+            ApiCall::Credit(size_bytes) => self.watches.add_credit(id, size_bytes, &self.users.callers, context),
             ApiCall::Inquiry(inquiry) => {
                 let payload = self.findings(inquiry, &request, context).to_payload();
                 context.reply_with(id, Ok(disguise::acknowledgement(context.store().revision())), payload);

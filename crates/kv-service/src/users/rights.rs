@@ -68,7 +68,11 @@ impl Route {
             ApiCall::ChangeMembers(..) => Self::Leader,
             ApiCall::TransferLeadership(_) => Self::Forwarded,
             // They need no right.
-            ApiCall::Unwatch(_) | ApiCall::EndTransfer(_) | ApiCall::Progress | ApiCall::Status(_) => return None,
+            ApiCall::Unwatch(_)
+            | ApiCall::EndTransfer(_)
+            | ApiCall::Credit(_)
+            | ApiCall::Progress
+            | ApiCall::Status(_) => return None,
             // They are checked when they are read.
             ApiCall::Users(_) | ApiCall::Events(_) => return None,
         })

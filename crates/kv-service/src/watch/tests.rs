@@ -4,7 +4,7 @@ use kv_store::api::{Response, ResponseBody, WatchEvent};
 use kv_store::ops::{Op, Txn, WatchPush, Write};
 use kv_store::{ClientId, ClusterCommand, Command, Envelope, Limits, Principal, RestoringStore, SessionHeader, Stamp};
 
-use super::backlog::MAX_UNWRITTEN_FRAMES;
+use super::backlog::{MAX_RELAYED_BYTES, MAX_UNWRITTEN_FRAMES};
 use super::*;
 
 /// A store, the watches on it, and the frames they receive.
@@ -21,6 +21,10 @@ impl Stage {
 
     fn set(&mut self, key: &str) {
         self.write(Command::Set { key: Bytes::copy_from_slice(key.as_bytes()), value: "v".into(), if_absent: false });
+    }
+
+    fn set_large(&mut self, size_bytes: usize) {
+        self.write(Command::Set { key: "k".into(), value: vec![0; size_bytes].into(), if_absent: false });
     }
 
     fn write(&mut self, command: Command) {
@@ -97,6 +101,52 @@ fn a_stalled_client_has_a_bounded_backlog_and_misses_nothing() {
         unwritten = frames;
     }
     assert_eq!(revisions, (1..=3 * MAX_UNWRITTEN_FRAMES as u64).collect::<Vec<_>>());
+}
+
+/// Its gateway takes every frame, so only the credit shows that the client behind it has stopped.
+#[test]
+fn a_watch_without_credit_waits_in_the_history() {
+    let mut stage = Stage::new();
+    stage.watches.add_credit(ConnectionId(1), 1_000, Reader::Gateway);
+    stage.start(id(1), 1);
+    stage.advance();
+    (0..3).for_each(|_| stage.set_large(100_000));
+
+    for revision in 1..=3 {
+        for _ in 0..3 {
+            stage.advance();
+            stage.watches.note_written(ConnectionId(1), MAX_UNWRITTEN_FRAMES, 1 << 20);
+        }
+        assert_eq!(stage.received(id(1)).0, [revision]);
+        stage.watches.add_credit(ConnectionId(1), 100_000, Reader::Gateway);
+    }
+}
+
+#[test]
+fn gateways_get_a_large_event_in_turns_and_wait_for_no_client() {
+    const AT_A_TIME: usize = 16;
+    let (clients, gateways) = (0..20, 20..20 + 3 * AT_A_TIME as u64);
+    let mut stage = Stage::new();
+    for connection in clients.start..gateways.end {
+        let reader = if clients.contains(&connection) { Reader::Client } else { Reader::Gateway };
+        stage.watches.add_credit(ConnectionId(connection), 1_000, reader);
+        stage.start(id(connection), 1);
+    }
+    stage.advance();
+    stage.set_large(MAX_RELAYED_BYTES / AT_A_TIME);
+
+    let mut take_turn = |finish: fn(&mut Stage, ConnectionId)| {
+        stage.advance();
+        stage.advance();
+        let served: Vec<_> =
+            gateways.clone().filter(|connection| !stage.received(id(*connection)).0.is_empty()).collect();
+        served.iter().for_each(|connection| finish(&mut stage, ConnectionId(*connection)));
+        stage.replies.frames.clear();
+        served.len()
+    };
+    assert_eq!(take_turn(|stage, connection| stage.watches.note_written(connection, 2, 1 << 20)), AT_A_TIME);
+    assert_eq!(take_turn(|stage, connection| stage.watches.end_connection(connection, &mut stage.replies)), AT_A_TIME);
+    assert_eq!(take_turn(|_, _| {}), AT_A_TIME);
 }
 
 /// A client resumes at the next revision. One that names a later revision has seen another history, and would miss the

@@ -78,6 +78,8 @@ pub enum ApiCall {
     },
     /// Ends the transfer with this ID.
     EndTransfer(u64),
+    /// Lets the node push so many more bytes to the connection.
+    Credit(u32),
 }
 
 /// A decoded [`AuthRequest`]. Unlike that, it can be matched without a catch-all arm.
@@ -155,6 +157,7 @@ impl ApiCall {
                     Self::Transfer { request, first }
                 }
                 OpRequest::EndTransfer(id) => Self::EndTransfer(id),
+                OpRequest::Credit(size_bytes) => Self::Credit(size_bytes),
                 OpRequest::Progress => Self::Progress,
                 OpRequest::Inquiry(inquiry) => Self::Inquiry(inquiry),
             },
@@ -171,7 +174,7 @@ impl ApiCall {
             Self::Users(call) => call.right(),
             Self::Transfer { first, .. } => first.right(),
             // They reveal no more than the revision.
-            Self::Unwatch(_) | Self::EndTransfer(_) | Self::Progress | Self::Status(_) => Right::None,
+            Self::Unwatch(_) | Self::EndTransfer(_) | Self::Credit(_) | Self::Progress | Self::Status(_) => Right::None,
             Self::Write { .. } | Self::Events(_) | Self::Inquiry(Inquiry::Readable) => Right::User,
             Self::StateHash(_)
             | Self::Inquiry(Inquiry::Clients | Inquiry::AnnexHash(_))
@@ -206,6 +209,7 @@ impl ApiCall {
             Self::Transfer { first, .. } => return first.check_sizes(payload_bytes, limits),
             Self::Unwatch(_)
             | Self::EndTransfer(_)
+            | Self::Credit(_)
             | Self::Progress
             | Self::Inquiry(_)
             | Self::Status(_)

@@ -57,6 +57,9 @@ pub enum OpRequest {
     /// Ends the transfer with this ID.
     #[doc(hidden)]
     EndTransfer(u64),
+    /// Lets the node push so many more bytes to this connection. From the first such request on, its watches wait while it has none.
+    #[doc(hidden)]
+    Credit(u32),
 }
 
 impl OpRequest {
@@ -104,6 +107,7 @@ impl Decoder<'_> {
             6 => OpRequest::CopyLog(self.value()?),
             7 => OpRequest::Transfer(self.value()?),
             8 => OpRequest::EndTransfer(self.value()?),
+            9 => OpRequest::Credit(self.value()?),
             _ => return Err(postcard::Error::DeserializeBadEnum),
         })
     }

@@ -116,6 +116,8 @@ fn what_travels_as_a_write_is_recognized() {
     let decode = |payload| ApiCall::decode(RequestBody::Write, payload);
     assert_eq!(decode(AuthRequest::List.to_payload()), Ok(ApiCall::Users(UserCall::List)));
     assert_eq!(decode(OpRequest::Progress.to_payload()), Ok(ApiCall::Progress));
+    assert_eq!(decode(Bytes::from_static(&[0x81, 9, 0x80, 1])), Ok(ApiCall::Credit(128)));
+    assert_eq!(decode(OpRequest::Credit(128).to_payload()), Ok(ApiCall::Credit(128)));
     for watch in watches("a") {
         assert_eq!(checked(watch, &LIMITS).unwrap().right(), Right::ReadKeys(&Keys::Prefix(bytes("a"))));
     }
