@@ -46,15 +46,17 @@ pub(super) fn gather(
 #[derive(Default)]
 struct Waiting {
     bytes: Vec<u8>,
-    room: Option<OwnedSemaphorePermit>,
+    /// At most one permit of the connection's room, and one of the node's.
+    room: Vec<OwnedSemaphorePermit>,
 }
 
 impl Waiting {
     fn add(&mut self, frame: &[u8], windows: &Windows) -> Result<(), h2::Error> {
-        match (windows.admit(frame.len(), self.bytes.len())?, &mut self.room) {
-            (Some(more), Some(room)) => room.merge(more),
-            (Some(first), None) => self.room = Some(first),
-            (None, _) => {}
+        if let Some(more) = windows.admit(frame.len(), self.bytes.len())? {
+            match self.room.iter_mut().find(|room| Arc::ptr_eq(room.semaphore(), more.semaphore())) {
+                Some(room) => room.merge(more),
+                None => self.room.push(more),
+            }
         }
         self.bytes.extend_from_slice(frame);
         Ok(())

@@ -167,11 +167,12 @@ async fn a_reset_cancels_its_request() {
 }
 
 #[tokio::test]
-async fn a_large_body_widens_the_windows_and_what_waits_in_them_has_one_bound() {
+async fn a_large_body_widens_the_windows_and_what_waits_beyond_one_for_each_connection_has_one_bound() {
     let room = BodyRoom::of_size(WIDE_WINDOW_BYTES as usize);
     let reading = CancellationToken::new();
     let mut clients = Vec::new();
-    for _ in 0..2 {
+    // The first fills the node's room with its second body. The others find it full.
+    for streams in [2, 1, 2] {
         let allowed = reading.clone();
         let mut client = Client::with_room(room.clone(), http2_settings(), move |_, body| {
             let allowed = allowed.clone();
@@ -191,10 +192,15 @@ async fn a_large_body_widens_the_windows_and_what_waits_in_them_has_one_bound() 
         }
         assert_eq!(client.next(SETTINGS, false).await, "\0\x04\0\x10\0\0", "a window of 1 MiB");
         client.send(SETTINGS, ACK, 0, b"").await;
-        for _ in 3..60 {
-            client.send(DATA, 0, 1, &[0; 16_000]).await;
+        for id in (1..2 * streams).step_by(2) {
+            if id > 1 {
+                client.send(HEADERS, END_HEADERS, id, POST).await;
+            }
+            for _ in if id == 1 { 3..60 } else { 0..60 } {
+                client.send(DATA, 0, id, &[0; 16_000]).await;
+            }
+            client.send(DATA, END_STREAM, id, b"").await;
         }
-        client.send(DATA, END_STREAM, 1, b"").await;
         // The second answer comes after the stream has had its turn.
         for _ in 0..2 {
             client.send(PING, 0, 0, b"all read").await;
@@ -203,8 +209,14 @@ async fn a_large_body_widens_the_windows_and_what_waits_in_them_has_one_bound() 
         clients.push(client);
     }
     reading.cancel();
-    for (client, expected) in clients.iter_mut().zip(["960000", "no room"]) {
-        assert_eq!(client.next(DATA, true).await, expected);
+    let expected: [&[&str]; 3] = [&["960000", "960000"], &["960000"], &["960000", "no room"]];
+    for (client, expected) in clients.iter_mut().zip(expected) {
+        let mut responses = Vec::new();
+        for _ in expected {
+            responses.push(client.next(DATA, true).await);
+        }
+        responses.sort();
+        assert_eq!(responses, expected);
     }
     assert_eq!(room.free_bytes(), WIDE_WINDOW_BYTES as usize);
 }

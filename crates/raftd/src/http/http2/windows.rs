@@ -1,7 +1,8 @@
 //! How much of a request's body a client may send ahead, and the memory for that.
 //!
 //! Windows start small, so that many streams whose readers wait fit into that of their connection. A connection that sends a large
-//! body gets wide ones, since each window costs a round trip. What waits beyond a small window has a bound for the whole node.
+//! body gets wide ones, since each window costs a round trip. What waits beyond a small window has a bound for the whole node,
+//! apart from one wide window for each connection. So a single large request is never refused because of other connections.
 
 use std::sync::Arc;
 
@@ -50,13 +51,15 @@ impl BodyRoom {
 
 /// What the streams of one connection share.
 pub(super) struct Windows {
+    /// What is taken before the node's room.
+    own_room: BodyRoom,
     room: BodyRoom,
     pub(super) large_body_arrived: Notify,
 }
 
 impl Windows {
     pub(super) fn new(room: BodyRoom) -> Self {
-        Self { room, large_body_arrived: Notify::new() }
+        Self { own_room: BodyRoom::of_size(WIDE_WINDOW_BYTES as usize), room, large_body_arrived: Notify::new() }
     }
 
     /// Takes the room for a frame that is to wait behind `waiting_bytes`, if it needs any.
@@ -72,7 +75,8 @@ impl Windows {
             return Ok(None);
         }
         let permits = u32::try_from(frame_bytes).unwrap_or(u32::MAX);
-        let room = Arc::clone(&self.room.free).try_acquire_many_owned(permits);
+        let take = |room: &BodyRoom| Arc::clone(&room.free).try_acquire_many_owned(permits);
+        let room = take(&self.own_room).or_else(|_| take(&self.room));
         room.map(Some).map_err(|_| Reason::ENHANCE_YOUR_CALM.into())
     }
 }
