@@ -164,7 +164,7 @@ impl Gateway {
     ) -> Result<Response<ResponseBody>, Status> {
         let (Connection { origin, account, .. }, encoding) = (connection, Encoding::of(request));
         let (method, needs_leader) = (method_of(request)?, needs_leader(request));
-        let mut requests = RequestStream::new(encoding, body, account)?;
+        let mut requests = RequestStream::new(method, encoding, body, account)?;
         if encoding == Encoding::Json && may_be_half_duplex(request) {
             Box::pin(requests.read_ahead()).await?;
         }
@@ -321,7 +321,8 @@ impl Exchange<'_> {
         let request = self.requests.only().await?;
         let Answer { message, long_reads, has_written } = handle(call, &request).await?;
         if long_reads.iter().all(Option::is_none) {
-            return self.encoding.success(&message, &self.connection.account);
+            let response = self.encoding.success(&message, &self.connection.account);
+            return response.map_err(|status| call.read_failure(status.into(), has_written));
         }
         let message = message.encode_around(&mut long_reads.into_iter(), self.encoding);
         message.check_size().map_err(|status| call.read_failure(status.into(), has_written))?;

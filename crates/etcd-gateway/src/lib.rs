@@ -21,7 +21,7 @@
 //! | `transport` | how messages travel in gRPC and in JSON |
 //! | `websocket` | how a call in JSON travels over a WebSocket |
 //! | `node` | which native client a call uses; what is known of the node |
-//! | `memory` | how much requests and unread responses may hold |
+//! | `memory` | how much calls, requests and unread responses may hold, and who is refused |
 //! | `meter` | when a call counts in the metrics |
 //! | `snapshot` | how the state becomes a snapshot of etcd, and the reverse |
 
@@ -41,6 +41,8 @@ mod transport;
 pub mod websocket;
 
 pub use gateway::{Connection, Gateway, is_call};
+#[doc(hidden)]
+pub use memory::{Account, Charge, Pool};
 pub use memory::{MAX_CONNECTION_BYTES, MAX_NODE_BYTES, max_connection_bytes};
 #[doc(hidden)]
 pub use meter::{Ending, Observer};

@@ -13,7 +13,7 @@ use std::task::Poll;
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
-use etcd_api::{Code, Message, Status, grpc};
+use etcd_api::{Code, Message, Method, Status, grpc};
 use http_body_util::BodyExt;
 use http_body_util::combinators::BoxBody;
 use hyper::header::{CONTENT_TYPE, HeaderValue};
@@ -23,15 +23,13 @@ use tokio::time::timeout;
 
 pub use self::responses::ResponseBody;
 pub(crate) use self::responses::{RESULT_END, RESULT_START, Sink};
-use crate::memory::{Account, Charge};
+use crate::memory::{Account, CallSlot, Charge};
 use crate::translate::errors;
 
 /// The largest request in protobuf, as in etcd: 1.5 MiB and room for the rest.
 pub const MAX_REQUEST_BYTES: usize = 2 << 20;
 /// The same in base64.
 pub(crate) const MAX_JSON_BYTES: usize = MAX_REQUEST_BYTES / 3 * 4;
-/// What a call costs beside its messages: its headers at their largest.
-const CALL_BYTES: usize = 16 << 10;
 /// How much a client may at first send ahead on one stream of HTTP/2, and how much is buffered for it. The server must set both.
 pub const STREAM_WINDOW_BYTES: u32 = 65_535;
 /// How long the request of a call that is no stream may pause.
@@ -72,19 +70,24 @@ pub(crate) struct RequestStream {
     json: json::Splitter,
     charge: Charge,
     has_valid_request: bool,
+    _slot: CallSlot,
 }
 
 impl RequestStream {
-    pub(crate) fn new(encoding: Encoding, body: RequestBody, account: &Arc<Account>) -> Result<Self, Status> {
-        let mut charge = account.charge();
-        charge.add(CALL_BYTES)?;
+    pub(crate) fn new(
+        method: Method,
+        encoding: Encoding,
+        body: RequestBody,
+        account: &Arc<Account>,
+    ) -> Result<Self, Status> {
         Ok(Self {
             encoding,
             body,
             buffer: BytesMut::new(),
             json: json::Splitter::default(),
-            charge,
+            charge: account.charge(),
             has_valid_request: false,
+            _slot: account.begin_call(method)?,
         })
     }
 
@@ -133,6 +136,7 @@ impl RequestStream {
 
     /// The next request of a stream; `None` after the last. Loses nothing when it is dropped.
     pub(crate) async fn next<M: Message>(&mut self) -> Result<Option<M>, Status> {
+        self.charge.use_for_stream();
         let next = self.parse_next().await;
         let is_invalid = |status: &Status| status.code == Code::InvalidArgument && *status != errors::REQUEST_TOO_LARGE;
         // As in etcd, invalid JSON ends only the requests. The earlier ones are still served.
@@ -152,7 +156,7 @@ impl RequestStream {
                 Encoding::Grpc => self.take_grpc()?,
                 Encoding::Json => self.json.take(&mut self.buffer)?,
             };
-            self.charge.shrink_to(CALL_BYTES + self.buffer.len());
+            self.charge.shrink_to(self.buffer.len());
             if message.is_some() {
                 return Ok(message);
             }
@@ -206,7 +210,8 @@ mod tests {
                 Ok(Frame::data(Bytes::from(vec![byte])))
             });
             let body = BodyExt::boxed(StreamBody::new(bytes));
-            let mut requests = RequestStream::new(Encoding::Grpc, body, &Account::new(&Arc::default())).unwrap();
+            let mut requests =
+                RequestStream::new(Method::UserGet, Encoding::Grpc, body, &Account::new(&Arc::default())).unwrap();
             assert_eq!(requests.only().await.ok(), is_received.then(|| request.clone()));
         }
     }

@@ -33,7 +33,8 @@ use crate::transport::{Encoding, MAX_JSON_BYTES, ResponseBody};
 const KEY_SUFFIX: &[u8] = b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 const VERSION: &str = "13";
 const BEARER: &str = "Bearer";
-/// A longer response is sent in fragments. Shorter ones are not, since not every client joins them, and etcd sends none.
+/// A longer response is sent in fragments. Shorter ones are only if there is no room to join them, since not every client takes
+/// fragments, and etcd sends none.
 const FRAGMENT_BYTES: usize = 16 << 20;
 /// How long the client has to confirm the end.
 const CLOSE_LIMIT: Duration = Duration::from_secs(1);
@@ -127,28 +128,30 @@ impl Socket {
         let (mut body, mut line) = (self.receive_during(response).await?.into_body(), Vec::new());
         while let Some(Ok(frame)) = self.receive_during(body.frame()).await? {
             let piece = frame.into_data().ok()?;
-            if let Err(status) = charge.add(piece.len()) {
-                // Half a message cannot be taken back, so the socket is closed instead.
-                line = (!self.is_within_message).then(|| status.to_json_line().into_bytes())?;
-                break;
+            if line.is_empty() && piece.ends_with(b"\n") {
+                // Without a copy, since other streams may share it.
+                self.send_line(piece).await?;
+                continue;
             }
+
+            let has_room = charge.add(piece.len()).is_ok();
             line.extend_from_slice(&piece);
             if line.ends_with(b"\n") {
-                self.send_line(std::mem::take(&mut line)).await?;
-            } else if line.len() > FRAGMENT_BYTES || self.is_within_message {
+                self.send_line(std::mem::take(&mut line).into()).await?;
+            } else if !has_room || line.len() > FRAGMENT_BYTES || self.is_within_message {
                 self.send_fragment(&std::mem::take(&mut line), false).await?;
             }
             charge.shrink_to(line.len());
         }
-        if line.is_empty() && !self.is_within_message { Some(()) } else { self.send_line(line).await }
+        if line.is_empty() && !self.is_within_message { Some(()) } else { self.send_line(line.into()).await }
     }
 
-    async fn send_line(&mut self, mut line: Vec<u8>) -> Option<()> {
+    async fn send_line(&mut self, mut line: Bytes) -> Option<()> {
         line.truncate(line.trim_ascii_end().len());
         if self.is_within_message {
             return self.send_fragment(&line, true).await;
         }
-        self.messages.send(Message::text(Bytes::from(line))).await.ok()
+        self.messages.send(Message::text(line)).await.ok()
     }
 
     /// Sends a part of a text message. The library takes only whole messages, so the frame is written past it (RFC 6455 §5.2).

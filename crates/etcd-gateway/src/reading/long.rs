@@ -125,6 +125,6 @@ impl LongMessage {
             }
             sink.send_if_long(&mut out).await?;
         }
-        Ok(sink.send_piece(out, account.charge()).await?)
+        Ok(sink.send_piece(out).await?)
     }
 }

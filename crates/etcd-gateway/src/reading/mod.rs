@@ -74,6 +74,7 @@ pub(crate) async fn read_one(
     selection: &Selection,
     account: &Arc<Account>,
 ) -> Result<Found, Failure> {
+    let _turn = account.turn_to_read().await;
     let pages = std::slice::from_mut(pages);
     Pages::begin(pages).await?;
     let mut room_bytes = COLLECTED_BYTES;
@@ -86,6 +87,7 @@ pub(crate) async fn read_all(
     reads: &[&WantedRead],
     account: &Arc<Account>,
 ) -> Result<Vec<Found>, Failure> {
+    let _turn = account.turn_to_read().await;
     Pages::begin(pages).await?;
     let mut room_bytes = COLLECTED_BYTES;
     let mut all = Vec::with_capacity(reads.len());
@@ -107,9 +109,12 @@ async fn read(
     let mut pass = Pass::new(pages, keys, selection.clone(), account.charge());
     let mut collected = Vec::new();
     let mut collected_bytes = 0;
+    let mut charge = account.charge();
     let mut is_short = true;
     while is_short && let Some(batch) = pass.next().await? {
-        collected_bytes += batch.iter().map(|listed| item_bytes(&listed.item)).sum::<usize>();
+        let batch_bytes = batch.iter().map(|listed| item_bytes(&listed.item)).sum();
+        charge.add(batch_bytes)?;
+        collected_bytes += batch_bytes;
         is_short = collected_bytes <= *room_bytes && batch.iter().all(ListedItem::is_whole);
         if collected.is_empty() {
             collected = batch;
@@ -123,6 +128,7 @@ async fn read(
         return Ok((RangeResponse { kvs, ..pass.summary() }, None));
     }
 
+    drop(charge);
     let (size_bytes, last_key) = Box::pin(measure_all(&mut pass, collected)).await?;
     let summary = pass.summary();
     let measured = pages.first().ok_or(errors::FOREIGN_RESULTS)?.again([], selection.wanted());

@@ -187,30 +187,43 @@ async fn as_contender(
 }
 
 pub(crate) async fn leader(call: Call, request: ElectionName) -> Result<LeaderResponse, Status> {
-    let (contenders, at) = contenders(&call, &request.name, None).await?;
-    let leader = first(contenders).ok_or_else(|| Status::new(Code::Unknown, "election: no leader"))?;
+    let (leader, at) = first_contender(&call, &request.name, None).await?;
+    let leader = leader.ok_or_else(|| Status::new(Code::Unknown, "election: no leader"))?;
     Ok(LeaderResponse { header: call.header(at), kv: Some(key_value(leader)) })
 }
 
 /// Sends the leader, and then each new one and each value that one proclaims.
 pub(crate) async fn observe(call: Call, mut requests: RequestStream, mut sink: Sink) -> Result<(), Status> {
     let (ElectionName { name }, _slot) = (requests.only().await?, call.node.stream_slot()?);
-    let (mut found, mut at) = call.patiently(|| contenders(&call, &name, None)).await?;
+    let (mut found, mut at) = call.patiently(|| first_contender(&call, &name, None)).await?;
     let start = || async { watch(&call, &call.own_client()?, queue::keys(&name), at).await };
     let mut watch = call.patiently(start).await?;
     let mut sent = None;
     loop {
-        if let Some(leader) = first(found).filter(|leader| sent != Some(leader.mod_revision)) {
+        if let Some(leader) = found.filter(|leader| sent != Some(leader.mod_revision)) {
             sent = Some(leader.mod_revision);
             sink.send(&LeaderResponse { header: call.header(at), kv: Some(key_value(leader)) }).await?;
         }
         at = next_change(&call, &mut watch).await?;
-        found = call.patiently(|| contenders(&call, &name, Some(at))).await?.0;
+        found = call.patiently(|| first_contender(&call, &name, Some(at))).await?.0;
     }
 }
 
-fn first(contenders: Vec<KeyValue>) -> Option<KeyValue> {
-    contenders.into_iter().min_by_key(|contender| contender.create_revision)
+/// The leader, and the store's revision. It keeps no other contender, so it takes no room that an observer could be refused.
+async fn first_contender(
+    call: &Call,
+    name: &[u8],
+    at: Option<Revision>,
+) -> Result<(Option<KeyValue>, Revision), Status> {
+    let _turn = call.account.turn_to_read().await;
+    let range = call.client().await?.range(Get::all(queue::keys(name)), at, Consistency::Lease).await;
+    let mut range = range.map_err(|error| call.failure(error))?;
+
+    let mut first = None;
+    while let Some(page) = range.next().await.map_err(|error| call.failure(error))? {
+        first = first.into_iter().chain(page).min_by_key(|contender| contender.create_revision);
+    }
+    Ok((first, range.revision()))
 }
 
 /// The contenders, and the store's revision.

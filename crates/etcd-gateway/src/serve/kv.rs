@@ -65,7 +65,7 @@ pub(crate) async fn range_stream(call: Call, mut requests: RequestStream, mut si
         } else {
             RangeResponse { kvs, ..RangeResponse::default() }
         };
-        sink.send(&RangeStreamResponse { range_response: Some(part) }).await?;
+        sink.send_page(&RangeStreamResponse { range_response: Some(part) }).await?;
     }
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! The service `Watch`: each stream is one native stream of watches.
 //!
-//! Nothing is queued here. While the client does not read, neither does this task, and the node continues from its history
-//! later.
+//! Events wait in the node's history, not here. The node gets credit for more only when the connection has written the earlier ones.
+//! So a client that has stopped reading costs that credit and one response, for as long as it likes.
 //!
 //! Clients never resume a watch that was cancelled, and those of Python no stream that has failed. So a stream waits for as
 //! long as the cluster has no leader, and its watches outlast their token. It ends when the node cannot serve it any more, or
@@ -17,7 +17,6 @@ use kv_client::{Error, ErrorKind, KeyChange, KeysWatchRequest, Revision, StreamM
 
 use self::large::LargeResponse;
 use super::Call;
-use crate::memory::Charge;
 use crate::node::Caller;
 use crate::translate::watch::Watch;
 use crate::translate::{errors, number};
@@ -49,8 +48,6 @@ struct WatchCall {
 struct ActiveWatch {
     id: i64,
     watch: Watch,
-    /// For the changes that wait for the rest of their revision.
-    charge: Charge,
     /// The size of the events in the preview of a large revision so far.
     previewed_bytes: usize,
 }
@@ -82,11 +79,11 @@ async fn open(call: &Call) -> Result<WatchStream, Status> {
         Err(status) if status != errors::INVALID_TOKEN && status != errors::USER_EMPTY => return Err(status),
         Ok(_) | Err(_) => {}
     }
-    let opened = match call.own_client()?.watch_stream().await {
+    let opened = match call.own_client()?.paced_watch_stream().await {
         Err(error) if error.is_unauthenticated() => {
             call.node
                 .client_with(&Caller { user: None, ..Caller::clone(&call.origin.caller) }, None)?
-                .watch_stream()
+                .paced_watch_stream()
                 .await
         }
         opened => opened,
@@ -103,15 +100,25 @@ impl WatchCall {
             while let Some(message) = self.postponed.pop_front() {
                 self.handle_relayed(message).await?;
             }
+            let takes_requests = has_more && self.starting.is_none();
             tokio::select! {
-                request = requests.next::<WatchRequest>(), if has_more && self.starting.is_none() => match request? {
+                request = requests.next::<WatchRequest>(), if takes_requests => match request? {
                     Some(request) => self.handle_request(request).await?,
                     None => has_more = false,
                 },
-                message = self.native.next_relayed() => {
-                    let message = message.map_err(|error| interruption(&error))?;
-                    self.handle_relayed(message).await?;
-                }
+                message = self.next_relayed() => self.handle_relayed(message?).await?,
+            }
+        }
+    }
+
+    /// Waits for the node's next message. Loses nothing when it is dropped.
+    async fn next_relayed(&mut self) -> Result<Relayed, Status> {
+        loop {
+            let needs_credit = self.native.needs_credit();
+            tokio::select! {
+                biased;
+                () = self.sink.written(), if needs_credit => self.native.give_credit(),
+                message = self.native.next_relayed() => return message.map_err(|error| interruption(&error)),
             }
         }
     }
@@ -150,7 +157,7 @@ impl WatchCall {
             id = (self.next_id..).find(|id| !self.ids.contains_key(id)).unwrap_or_default();
             self.next_id = id + 1;
         }
-        self.start(ActiveWatch { id, watch, charge: self.call.account.charge(), previewed_bytes: 0 });
+        self.start(ActiveWatch { id, watch, previewed_bytes: 0 });
         Ok(())
     }
 
@@ -221,10 +228,8 @@ impl WatchCall {
     }
 
     async fn handle_changes(&mut self, native: WatchId, changes: Vec<KeyChange>) -> Result<(), Status> {
-        let Some(ActiveWatch { id, watch, charge, .. }) = self.watches.get_mut(&native) else { return Ok(()) };
+        let Some(ActiveWatch { id, watch, .. }) = self.watches.get_mut(&native) else { return Ok(()) };
         let (watch_id, responses) = (*id, watch.push(changes));
-        charge.shrink_to(0);
-        charge.add(watch.waiting_bytes())?;
         for (response, revision) in responses {
             let header = self.header_of_events(revision).await;
             self.sink.send(&WatchResponse { header, watch_id, ..response }).await?;
@@ -258,20 +263,20 @@ impl WatchCall {
             let cancel_reason = format!("the events of revision {revision} exceed 2 GiB; watch with `fragment`");
             return self.sink.send(&WatchResponse { canceled: true, cancel_reason, ..head }).await;
         }
-        let response = LargeResponse::begin(&head, size_bytes, self.sink.encoding(), &self.call).await;
+        let response = LargeResponse::begin(&head, size_bytes, &self.sink, &self.call).await;
         self.send_large(native, response).await
     }
 
     /// Passes on the changes of a large revision. Nothing else may be sent until its response is complete.
     async fn send_large(&mut self, native: WatchId, mut response: LargeResponse) -> Result<(), Status> {
         loop {
-            match self.native.next_relayed().await.map_err(|error| interruption(&error))? {
+            match self.next_relayed().await? {
                 Relayed::Message(StreamMessage::Changes(of, changes)) if of == native => {
                     let is_last = changes.last().is_some_and(|change| change.last);
                     let watch = &self.watches.get(&native).ok_or(errors::FOREIGN_RESULTS)?.watch;
                     response.push(watch.events(changes).collect(), &mut self.sink).await?;
                     if is_last {
-                        return response.end(&mut self.sink, &self.call).await;
+                        return response.end(&mut self.sink).await;
                     }
                 }
                 Relayed::Message(StreamMessage::Ended(of, error)) if of == native => return Err(interruption(&error)),

@@ -94,11 +94,6 @@ impl Watch {
         responses
     }
 
-    /// The memory of the changes that wait for the rest of their revision.
-    pub(crate) const fn waiting_bytes(&self) -> usize {
-        self.waiting_bytes
-    }
-
     fn wants(&self, change: &KeyChange) -> bool {
         change.revision >= self.start && if change.current.is_some() { self.has_puts } else { self.has_deletions }
     }
@@ -152,7 +147,7 @@ mod tests {
         assert_eq!(pushed(&mut watch, &[(3, true), (4, false)], 1), [(vec![3], false)]);
         assert_eq!(pushed(&mut watch, &[(4, false)], FRAGMENT_BYTES), []);
         assert_eq!(pushed(&mut watch, &[(4, true), (5, true)], 1), [(vec![4, 4, 4, 5], false)]);
-        assert!(watch.waiting_bytes() == 0 && watch.has_reached(Revision(2)) && !watch.has_reached(Revision(1)));
+        assert!(watch.waiting_bytes == 0 && watch.has_reached(Revision(2)) && !watch.has_reached(Revision(1)));
     }
 
     #[test]

@@ -11,9 +11,11 @@ use hyper::Response;
 use hyper::body::{Body, Frame, SizeHint};
 use hyper::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
+use tokio_util::task::TaskTracker;
+use tokio_util::task::task_tracker::TaskTrackerToken;
 
 use super::{Encoding, STREAM_WINDOW_BYTES};
-use crate::memory::{Account, Charge};
+use crate::memory::{Account, keeping};
 use crate::meter::{Ending, Meter};
 use crate::translate::errors;
 
@@ -61,7 +63,10 @@ impl Encoding {
             // nginx would hold the messages back until its buffer is full.
             response.headers_mut().insert("x-accel-buffering", HeaderValue::from_static("no"));
         }
-        (Sink { encoding: self, sender, room, account: Arc::clone(account) }, response)
+        // Closed, it is done whenever it has no tokens.
+        let unwritten = TaskTracker::new();
+        unwritten.close();
+        (Sink { encoding: self, sender, room, unwritten, account: Arc::clone(account) }, response)
     }
 
     fn response(self, content: Content) -> Response<ResponseBody> {
@@ -75,19 +80,24 @@ impl Encoding {
 
 /// Takes the responses of a stream, as fast as the client reads them. Those that are ready together leave together. An idle
 /// stream, one of thousands, holds no buffer.
+///
+/// Only the parts of a read count in the connection's account. Other responses are never refused: a stream of events or renewals
+/// must outlast its client's pauses and the load of others, and it has little more than a window unwritten.
 pub(crate) struct Sink {
     encoding: Encoding,
     sender: mpsc::Sender<Unsent>,
     /// One permit for each byte that may wait. A larger response takes them all.
     room: Arc<Semaphore>,
+    /// Has a token for each response until the connection has written it.
+    unwritten: TaskTracker,
     account: Arc<Account>,
 }
 
 /// A response that waits for the connection.
 #[derive(Debug)]
 struct Unsent {
-    data: Vec<u8>,
-    charge: Charge,
+    data: Bytes,
+    unwritten: TaskTrackerToken,
     _room: OwnedSemaphorePermit,
 }
 
@@ -97,27 +107,50 @@ impl Sink {
     }
 
     pub(crate) async fn send(&mut self, message: &impl Message) -> Result<(), Status> {
-        let data = match self.encoding {
-            Encoding::Grpc => grpc::encode(message),
-            Encoding::Json => format!("{RESULT_START}{}{RESULT_END}", message.to_json()).into_bytes(),
-        };
-        self.send_piece(data, self.account.charge()).await
+        self.send_encoded(self.encode(message)).await
     }
 
-    /// Sends `out` and empties it, if it is worth a piece of its own.
+    /// The same for encoded bytes.
+    pub(crate) async fn send_encoded(&mut self, data: Vec<u8>) -> Result<(), Status> {
+        self.queue(self.account.share(data)).await
+    }
+
+    /// Sends a page of a read, which counts until it is written.
+    pub(crate) async fn send_page(&mut self, message: &impl Message) -> Result<(), Status> {
+        self.send_piece(self.encode(message)).await
+    }
+
+    /// The same for a piece of a read's only message.
+    pub(crate) async fn send_piece(&mut self, data: Vec<u8>) -> Result<(), Status> {
+        let mut charge = self.account.charge();
+        charge.add(data.capacity())?;
+        self.queue(charge.hold(data)).await
+    }
+
+    /// Sends `out` as such a piece and empties it, if it is worth one of its own.
     pub(crate) async fn send_if_long(&mut self, out: &mut Vec<u8>) -> Result<(), Status> {
         if out.len() < STREAM_WINDOW_BYTES as usize {
             return Ok(());
         }
-        self.send_piece(std::mem::take(out), self.account.charge()).await
+        self.send_piece(std::mem::take(out)).await
     }
 
-    /// Sends encoded bytes, which count with `charge` until they are written.
-    pub(crate) async fn send_piece(&mut self, data: Vec<u8>, mut charge: Charge) -> Result<(), Status> {
-        charge.add(data.capacity())?;
+    /// Waits until the connection has written all that was sent.
+    pub(crate) async fn written(&self) {
+        self.unwritten.wait().await;
+    }
+
+    fn encode(&self, message: &impl Message) -> Vec<u8> {
+        match self.encoding {
+            Encoding::Grpc => grpc::encode(message),
+            Encoding::Json => format!("{RESULT_START}{}{RESULT_END}", message.to_json()).into_bytes(),
+        }
+    }
+
+    async fn queue(&self, data: Bytes) -> Result<(), Status> {
         let wanted = u32::try_from(data.len()).unwrap_or(u32::MAX).min(STREAM_WINDOW_BYTES);
         let room = Arc::clone(&self.room).acquire_many_owned(wanted).await.expect("it is never closed");
-        let sent = self.sender.send(Unsent { data, charge, _room: room }).await;
+        let sent = self.sender.send(Unsent { data, unwritten: self.unwritten.token(), _room: room }).await;
         sent.map_err(|_| Status::new(Code::Unavailable, "the client has left"))
     }
 }
@@ -134,13 +167,18 @@ struct Streamed {
 impl Streamed {
     /// All that is ready; in JSON one response or piece, since clients parse each chunk of HTTP as one message.
     fn poll_data(&mut self, context: &mut Context<'_>) -> Poll<Option<Bytes>> {
-        let Some(mut first) = ready!(self.unsent.poll_recv(context)) else { return Poll::Ready(None) };
+        let Some(first) = ready!(self.unsent.poll_recv(context)) else { return Poll::Ready(None) };
         let further = if self.encoding == Encoding::Grpc { self.unsent.len() } else { 0 };
-        for next in std::iter::from_fn(|| self.unsent.try_recv().ok()).take(further) {
-            first.data.extend(next.data);
-            first.charge.absorb(next.charge);
+        if further == 0 {
+            return Poll::Ready(Some(keeping(first.data, first.unwritten)));
         }
-        Poll::Ready(Some(first.charge.hold(first.data)))
+
+        // They have waited in one window, so only small responses are copied.
+        let mut data = Vec::from(first.data);
+        for next in std::iter::from_fn(|| self.unsent.try_recv().ok()).take(further) {
+            data.extend_from_slice(&next.data);
+        }
+        Poll::Ready(Some(keeping(data, first.unwritten)))
     }
 
     fn poll_frame(&mut self, context: &mut Context<'_>, meter: &mut Option<Box<Meter>>) -> Poll<Option<Frame<Bytes>>> {
@@ -218,9 +256,11 @@ impl Body for ResponseBody {
 
 #[cfg(test)]
 mod tests {
+    use futures_util::FutureExt;
     use http_body_util::BodyExt;
 
     use super::*;
+    use crate::memory::Pool;
 
     #[tokio::test]
     async fn each_response_of_a_stream_in_json_is_one_chunk() {
@@ -240,20 +280,46 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn responses_count_until_they_are_written_and_an_idle_stream_does_not() {
-        let (node, (_, result)) = (Arc::new(crate::memory::Pool::default()), oneshot::channel());
-        let (mut sink, response) = Encoding::Grpc.stream(result, &Account::new(&node));
-        let held = || node.held_bytes();
-        assert_eq!(held(), 0);
+    async fn a_stream_waits_until_its_responses_are_written() {
+        let (mut sink, response) = Encoding::Grpc.stream(oneshot::channel().1, &Account::new(&Arc::default()));
         let half = etcd_api::Name { name: "n".repeat(STREAM_WINDOW_BYTES as usize / 2 - 20) };
         for _ in 0..2 {
             sink.send(&half).await.unwrap();
         }
-        let is_waiting = tokio::select! { biased; _ = sink.send(&half) => false, () = async {} => true };
-        assert!(is_waiting, "the window is full");
+        assert_eq!(sink.send(&half).now_or_never(), None, "the window is full");
+
         let both = response.into_body().frame().await.unwrap().unwrap().into_data().unwrap();
-        assert!(both.len() == 2 * grpc::encode(&half).len() && held() >= both.len());
+        assert_eq!(both.len(), 2 * grpc::encode(&half).len());
+        assert_eq!(sink.written().now_or_never(), None, "the connection still has them");
+
         drop(both);
-        assert_eq!(held(), 0);
+        assert_eq!(sink.written().now_or_never(), Some(()));
+    }
+
+    #[tokio::test]
+    async fn unread_events_take_no_room_and_are_kept_once() {
+        let pool = Arc::new(Pool::new(1 << 20));
+        let event = etcd_api::Name { name: "n".repeat(2 << 20) };
+        let mut unread = Vec::new();
+        for _ in 0..2 {
+            let (mut sink, response) = Encoding::Grpc.stream(oneshot::channel().1, &Account::new(&pool));
+            sink.send(&event).await.unwrap();
+            unread.push(response.into_body().frame().await.unwrap().unwrap().into_data().unwrap());
+        }
+        assert_eq!(pool.held_bytes(), 0);
+        assert_eq!(unread[0].as_ptr(), unread[1].as_ptr());
+    }
+
+    #[tokio::test]
+    async fn a_page_counts_until_it_is_written() {
+        let pool = Arc::new(Pool::default());
+        let (mut sink, response) = Encoding::Grpc.stream(oneshot::channel().1, &Account::new(&pool));
+        sink.send_page(&etcd_api::Name { name: "n".repeat(100_000) }).await.unwrap();
+
+        let page = response.into_body().frame().await;
+        assert!(pool.held_bytes() > 90_000);
+
+        drop(page);
+        assert_eq!(pool.held_bytes(), 0);
     }
 }

@@ -70,7 +70,8 @@ mod tests {
     async fn the_largest_message_counts_until_the_socket_is_closed() {
         let node = Arc::new(Pool::default());
         let mut stream = Metered::new(tokio::io::repeat(0), Account::new(&node).charge());
-        for (message_bytes, charged_bytes) in [(100, 100), (30, 100), (150, 150)] {
+        // The first 4 KiB take no room.
+        for (message_bytes, charged_bytes) in [(4_196, 100), (4_126, 100), (4_246, 150)] {
             stream.read_exact(&mut vec![0; message_bytes]).await.unwrap();
             stream.end_message();
             assert_eq!(node.held_bytes(), charged_bytes);

@@ -22,10 +22,11 @@ mod preconditions;
 mod redis_data;
 mod watch;
 
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use bytes::Bytes;
+use etcd_gateway::{Account, Charge, Pool};
 use futures_util::future::BoxFuture;
 use http_body_util::BodyExt;
 use hyper::body::Body;
@@ -36,7 +37,6 @@ use kv_client::{Client, ClientBuilder};
 use kv_service::Observer;
 use kv_store::ops::MAX_PUT_BYTES;
 use raft_node::metrics::Limit;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use self::call::Call;
 use self::failure::Failure;
@@ -47,7 +47,7 @@ use crate::clients::Clients;
 use crate::clients::login::{LastLogin, Login, LoginError};
 use crate::clients::requests::{RequestLog, Requests};
 use crate::config::{Budget, Buffer};
-use crate::http::response::{Content, holding, json};
+use crate::http::response::{Content, json};
 use crate::http::{RequestBody, Visit};
 use crate::metrics::{Families, NodeSample};
 
@@ -75,20 +75,28 @@ pub(super) struct Kv {
     redis: Weak<Redis>,
     /// Those for the Redis databases. All others are native requests.
     requests: RequestLog,
-    /// One permit for each byte of the values that are being received, and of the responses that are not written yet.
-    room: Arc<Semaphore>,
+    /// For the values that are being received, and the responses that are not written yet.
+    pool: Arc<Pool>,
     max_bytes: usize,
+}
+
+/// What the requests of one connection share.
+#[derive(Default)]
+pub(super) struct Session {
+    last_login: LastLogin,
+    /// From its first request on.
+    account: OnceLock<Arc<Account>>,
 }
 
 impl Kv {
     pub(super) fn new(budget: Option<Budget>, clients: &Clients, redis: Weak<Redis>) -> Self {
-        // The JSON of the largest value may take six times its size.
-        let max_bytes = Buffer::KvBodies.limit(budget, MAX_BYTES).max(8 * MAX_PUT_BYTES);
+        // The JSON of the largest value may take six times its size, and a connection gets half of the pool.
+        let max_bytes = Buffer::KvBodies.limit(budget, MAX_BYTES).max(16 * MAX_PUT_BYTES);
         Self {
             clients: clients.clone(),
             redis,
             requests: RequestLog::new(clients.logged),
-            room: Arc::new(Semaphore::new(max_bytes)),
+            pool: Arc::new(Pool::new(max_bytes)),
             max_bytes,
         }
     }
@@ -99,15 +107,16 @@ impl Kv {
         request: &Parts,
         body: RequestBody,
         visit: &Visit,
-        last: &LastLogin,
+        session: &Session,
     ) -> Response<Content> {
+        let account = session.account.get_or_init(|| Account::new(&self.pool));
         let responded = async {
             if request.uri.path().starts_with(REDIS_PATH) {
-                return Ok(self.serve_redis_data(request, visit).await?.map(Content::Whole));
+                return Ok(self.serve_redis_data(request, visit, account).await?.map(Content::Whole));
             }
             let call = Call::parse(&request.method, &request.uri, &request.headers)?;
-            let login = self.log_in(request, visit, last)?;
-            let served = self.serve(call, request, body, &login.client, visit).await;
+            let login = self.log_in(request, visit, &session.last_login)?;
+            let served = self.serve(call, request, body, &login.client, visit, account).await;
             served.map_err(|failure| if login.has_failed() { failure.of_failed_login() } else { failure })
         };
         let mut response =
@@ -139,12 +148,13 @@ impl Kv {
         body: RequestBody,
         client: &Client,
         visit: &Visit,
+        account: &Arc<Account>,
     ) -> Result<Response<Content>, Failure> {
         let preconditions = || Preconditions::parse(&request.headers);
         let read = match call {
             Call::Put { key, lease } => {
                 let preconditions = preconditions()?;
-                let (value, _room) = self.receive(body).await?;
+                let (value, _charge) = receive(body, account).await?;
                 return Ok(key::put(client, key, value, lease, preconditions).await?.map(Content::Whole));
             }
             Call::Delete { key } => return Ok(key::delete(client, key, preconditions()?).await?.map(Content::Whole)),
@@ -154,57 +164,60 @@ impl Kv {
             Call::Watch(wanted) => {
                 let slot =
                     self.clients.local.stream_slots().try_acquire_owned().map_err(|_| Failure::busy("streams"))?;
-                let response = watch::start(client, wanted, slot, visit.stopping.clone()).await?;
+                let events = watch::Events::start(client, wanted, self.clients.local.timeout, slot).await?;
                 visit.expect_watches();
-                return Ok(response);
+                return Ok(events.respond(Arc::clone(account), visit.stopping.clone()));
             }
             Call::Get { key, when } => key::get(client, key, when, &preconditions()?).await?,
             Call::List(wanted) => list::respond(client, &wanted).await?,
             Call::History { wanted, consistency } => history::respond(client, wanted, consistency).await?,
         };
-        Ok(self.with_room(read)?.map(Content::Whole))
+        Ok(with_room(read, account)?.map(Content::Whole))
     }
 
-    async fn serve_redis_data(&self, request: &Parts, visit: &Visit) -> Result<Response<Bytes>, Failure> {
+    async fn serve_redis_data(
+        &self,
+        request: &Parts,
+        visit: &Visit,
+        account: &Arc<Account>,
+    ) -> Result<Response<Bytes>, Failure> {
         let redis =
             self.redis.upgrade().ok_or_else(|| Failure::unavailable("the node is stopping; use another one"))?;
         let fields = redis_data::serve(request, &visit.connection, &self.clients, &redis, &self.requests).await?;
         let response = json(StatusCode::OK, fields);
         // A deletion has happened by now, so its short response must not be refused.
-        if request.method.is_safe() { self.with_room(response) } else { Ok(response) }
+        if request.method.is_safe() { with_room(response, account) } else { Ok(response) }
     }
+}
 
-    /// Makes a response take room until it is written.
-    fn with_room(&self, response: Response<Bytes>) -> Result<Response<Bytes>, Failure> {
-        let room = self.room_for(response.body().len())?;
-        Ok(response.map(|body| holding(body, room)))
-    }
+/// Makes a response take room until it is written.
+fn with_room(response: Response<Bytes>, account: &Arc<Account>) -> Result<Response<Bytes>, Failure> {
+    let mut charge = account.charge();
+    take_room(&mut charge, response.body().len())?;
+    Ok(response.map(|body| charge.hold(body)))
+}
 
-    /// Receives a value. It takes room as it arrives, so that a client cannot reserve any by a header alone.
-    async fn receive(&self, mut body: RequestBody) -> Result<(Bytes, OwnedSemaphorePermit), Failure> {
-        let (mut value, mut room) = (Vec::new(), self.room_for(0)?);
-        let check_size = |size_bytes: u64| {
-            let message = format!("the value is too large; the limit is {MAX_PUT_BYTES} bytes");
-            (size_bytes <= MAX_PUT_BYTES as u64).then_some(()).ok_or_else(|| Failure::too_large(message))
-        };
-        check_size(body.size_hint().lower())?;
-        let late = |_| Failure::new(StatusCode::REQUEST_TIMEOUT, "timeout", "the value has not arrived in time");
-        while let Some(frame) = tokio::time::timeout(MAX_BODY_PAUSE, body.frame()).await.map_err(late)? {
-            let frame = frame.map_err(|error| Failure::usage(format!("cannot read the value: {error}")))?;
-            let data = frame.data_ref().map_or(&[][..], |data| data);
-            check_size((value.len() + data.len()) as u64)?;
-            room.merge(self.room_for(data.len())?);
-            value.extend_from_slice(data);
-        }
-        Ok((value.into(), room))
+/// Receives a value. It takes room as it arrives, so that a client cannot reserve any by a header alone.
+async fn receive(mut body: RequestBody, account: &Arc<Account>) -> Result<(Bytes, Charge), Failure> {
+    let (mut value, mut charge) = (Vec::new(), account.charge());
+    let check_size = |size_bytes: u64| {
+        let message = format!("the value is too large; the limit is {MAX_PUT_BYTES} bytes");
+        (size_bytes <= MAX_PUT_BYTES as u64).then_some(()).ok_or_else(|| Failure::too_large(message))
+    };
+    check_size(body.size_hint().lower())?;
+    let late = |_| Failure::new(StatusCode::REQUEST_TIMEOUT, "timeout", "the value has not arrived in time");
+    while let Some(frame) = tokio::time::timeout(MAX_BODY_PAUSE, body.frame()).await.map_err(late)? {
+        let frame = frame.map_err(|error| Failure::usage(format!("cannot read the value: {error}")))?;
+        let data = frame.data_ref().map_or(&[][..], |data| data);
+        check_size((value.len() + data.len()) as u64)?;
+        take_room(&mut charge, data.len())?;
+        value.extend_from_slice(data);
     }
+    Ok((value.into(), charge))
+}
 
-    fn room_for(&self, size_bytes: usize) -> Result<OwnedSemaphorePermit, Failure> {
-        let permits = u32::try_from(size_bytes).unwrap_or(u32::MAX);
-        Arc::clone(&self.room)
-            .try_acquire_many_owned(permits)
-            .map_err(|_| Failure::busy("unfinished values and unread responses"))
-    }
+fn take_room(charge: &mut Charge, size_bytes: usize) -> Result<(), Failure> {
+    charge.add(size_bytes).map_err(|_| Failure::busy("unfinished values and unread responses"))
 }
 
 impl Gateway for Kv {

@@ -47,7 +47,7 @@ pub(super) struct Routes {
 #[derive(Default)]
 pub(super) struct Session {
     etcd: etcd::Session,
-    kv: LastLogin,
+    kv: kv::Session,
     view: LastLogin,
 }
 

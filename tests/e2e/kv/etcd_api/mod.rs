@@ -2,6 +2,7 @@
 
 mod keys;
 mod locks;
+mod neighbours;
 mod requests;
 mod rights;
 mod watches;

@@ -105,8 +105,8 @@ enum Transport {
     Json(Lines),
 }
 
-/// The lines of a response, which a thread reads as they arrive. raftd ends a stream that is not read for 30 seconds, and at
-/// full size the test takes longer than that to parse the response of the write that it watches.
+/// The lines of a response, which a thread reads as they arrive. raftd closes a socket that stays full for 60 seconds, and at
+/// full size the test may take that long to parse the response of the write that it watches.
 struct Lines {
     received: mpsc::Receiver<io::Result<String>>,
     socket: TcpStream,
