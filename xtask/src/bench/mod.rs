@@ -8,7 +8,7 @@
 //! | `measure` | what all measurements share: their length, and taking turns |
 //! | `loads`, `redis`, `recovery`, `memory` | compare the systems |
 //! | `round_trips` | compares them on hosts that are far apart |
-//! | `overload` | compares them under more writes than a link or a disk can carry |
+//! | `overload` | compares them, and raftd's protocols, under more writes than a link or a disk can carry |
 //! | `reconnect` | measures a thousand clients that log in to raftd at once |
 //! | `curves` | measures raftd alone while one quantity grows |
 //! | `results`, `setting` | the stored results, with machine and versions |
@@ -90,7 +90,11 @@ impl Arguments {
                 return self.only.contains(part);
             }
             // A run without etcd or Valkey must not need their programs.
-            let rival = if matches!(part, Part::RoundTrips | Part::Overload) { System::Etcd } else { System::Valkey };
+            let rival = if matches!(part, Part::RoundTrips | Part::Overload | Part::OverloadProtocols) {
+                System::Etcd
+            } else {
+                System::Valkey
+            };
             tools::of_part(*part).is_empty() || self.against.contains(&rival)
         };
         Part::value_variants().iter().copied().filter(is_chosen).collect()
@@ -206,6 +210,7 @@ fn measure_part<'a>(bench: &'a Bench, part: Part, filled: &mut Vec<Nodes<'a>>) -
         Part::Memory => bench.memory(),
         Part::RoundTrips => bench.round_trips(),
         Part::Overload => bench.overload(),
+        Part::OverloadProtocols => bench.overload_protocols(),
         Part::Reconnect => bench.reconnect(),
         Part::Nodes => bench.curve(&curves::MEMBERS),
         Part::Connections => bench.curve(&curves::CONNECTIONS),

@@ -16,15 +16,26 @@ use super::measure::{Bench, NODES, Window};
 use super::nodes::Nodes;
 use super::part::Part;
 use super::results::{Figures, ONLY_STEP, Point};
-use super::system::{Programs, Tuning};
+use super::system::{Programs, System, Tuning};
 
 const MEMBERS: [Host; NODES] = [1, 2, 3];
 
 /// The offered loads, in percent of the capacity.
 pub(crate) const LOADS_PERCENT: [u64; 4] = [50, 100, 200, 1_000];
+/// Those for each of raftd's protocols.
+pub(crate) const OVERLOADS_PERCENT: [u64; 2] = [200, 1_000];
+/// The `--protocol`s of the load generator in which raftd is measured, and their titles.
+pub(crate) const PROTOCOLS: [(&str, &str); 3] = [("native", "native"), ("etcd", "etcd API"), ("redis", "Redis")];
 /// Overload is steady once the first writes have passed their deadline.
 const UNTIL_STEADY: Duration = Duration::from_secs(8);
 const STEADY: Duration = Duration::from_secs(20);
+
+/// The mixed load. The greedy client's values are those for the link. The modest clients together need a twentieth of it.
+const MIXED_LOAD: [&str; 5] =
+    ["--greedy-in-flight=2000", "--greedy-value-bytes=12000", "--connections=32", "--leases=32", "--value-bytes=128"];
+const MODEST_WRITES_PER_SECOND: f64 = 32.0;
+/// Three TTLs of a lease.
+const MIXED: Duration = Duration::from_secs(30);
 
 /// The length of the slowdown, and of the load before it.
 const SLOWDOWN: Duration = Duration::from_secs(5);
@@ -84,13 +95,17 @@ impl Bottleneck {
 struct Subject<'a> {
     programs: &'a Programs,
     bottleneck: Bottleneck,
+    /// That of its clients.
+    protocol: &'static str,
+    /// What the names of its figures begin with.
+    name: &'static str,
     points: Vec<Point>,
 }
 
 impl Subject<'_> {
     /// The writes per second that the first step has measured.
     fn capacity(&self) -> Result<f64> {
-        let name = format!("{}.capacity", self.bottleneck.name());
+        let name = format!("{}.capacity", self.name);
         let capacity = self.points.first().and_then(|point| point.figures.0.get(&name));
         capacity.copied().context("the capacity is measured first")
     }
@@ -102,6 +117,7 @@ enum Step {
     Capacity,
     Steady { load_percent: u64 },
     Slowdown,
+    Mixed,
 }
 
 impl Bench {
@@ -109,7 +125,15 @@ impl Bench {
     pub(crate) fn overload(&self) -> Result<Vec<Point>> {
         let mut subjects = Vec::new();
         for programs in self.programs_for(Part::Overload) {
-            subjects.extend(Bottleneck::ALL.map(|bottleneck| Subject { programs, bottleneck, points: Vec::new() }));
+            let protocol = programs.system.protocol();
+            let subject = |bottleneck: Bottleneck| Subject {
+                programs,
+                bottleneck,
+                protocol,
+                name: bottleneck.name(),
+                points: Vec::new(),
+            };
+            subjects.extend(Bottleneck::ALL.map(subject));
         }
 
         self.side_by_side(&mut subjects, Step::Capacity)?;
@@ -117,6 +141,27 @@ impl Bench {
             self.side_by_side(&mut subjects, Step::Steady { load_percent })?;
         }
         self.side_by_side(&mut subjects, Step::Slowdown)?;
+
+        Ok(subjects.into_iter().flat_map(|subject| subject.points).collect())
+    }
+
+    /// Measures raftd once in each protocol, behind the narrow link.
+    pub(crate) fn overload_protocols(&self) -> Result<Vec<Point>> {
+        let programs = self.programs_of(System::Raftd)?;
+        let subject = |(protocol, _)| Subject {
+            programs,
+            bottleneck: Bottleneck::Link,
+            protocol,
+            name: protocol,
+            points: Vec::new(),
+        };
+        let mut subjects = PROTOCOLS.map(subject);
+
+        self.side_by_side(&mut subjects, Step::Capacity)?;
+        for load_percent in OVERLOADS_PERCENT {
+            self.side_by_side(&mut subjects, Step::Steady { load_percent })?;
+        }
+        self.side_by_side(&mut subjects, Step::Mixed)?;
 
         Ok(subjects.into_iter().flat_map(|subject| subject.points).collect())
     }
@@ -133,18 +178,19 @@ impl Bench {
 
     fn measure_step(&self, subject: &mut Subject<'_>, step: Step) -> Result<()> {
         let system = subject.programs.system;
-        let title = format!("{}, {}", system.title(), subject.bottleneck.title());
+        let title = format!("{}, {}, {} clients", system.title(), subject.bottleneck.title(), subject.protocol);
         let trial = Trial::start(self, subject).with_context(|| title.clone())?;
 
         let (at, figures) = match step {
             Step::Capacity => (ONLY_STEP, trial.capacity()),
             Step::Steady { load_percent } => (load_percent, trial.steady(subject.capacity()?, load_percent)),
             Step::Slowdown => (ONLY_STEP, trial.slowdown(subject.capacity()?)),
+            Step::Mixed => (ONLY_STEP, trial.mixed()),
         };
         let figures = figures.with_context(|| title.clone())?;
 
         eprintln!("  {title}: {:?}", figures.0);
-        subject.points.push(Point::new(system, at, figures.of_a(subject.bottleneck.name())));
+        subject.points.push(Point::new(system, at, figures.of_a(subject.name)));
         Ok(())
     }
 }
@@ -159,12 +205,12 @@ struct Trial<'a> {
 
 impl<'a> Trial<'a> {
     fn start(bench: &Bench, subject: &Subject<'a>) -> Result<Self> {
-        let Subject { programs, bottleneck, .. } = *subject;
-        let folder = bench.folder.join(bottleneck.name());
+        let Subject { programs, bottleneck, protocol, name, .. } = *subject;
+        let folder = bench.folder.join(name);
         let hosts = Hosts::new(MEMBERS.len() as Host + 1)?;
         hosts.use_cubic()?;
 
-        let nodes = match bottleneck {
+        let mut nodes = match bottleneck {
             Bottleneck::Link => {
                 // TCP adapts slowly if the distance changes under a connection, so it is set first.
                 hosts.set_links(&MEMBERS, &MEMBERS, LINK);
@@ -176,6 +222,8 @@ impl<'a> Trial<'a> {
             (1..=NODES).try_for_each(|id| nodes.wait_until_caught_up(id, "started"))?;
             nodes.leader()
         })?;
+
+        nodes.protocol = protocol;
 
         let trial = Self { nodes, hosts, bottleneck, leader: leader.try_into()? };
         trial.set_speed(USUAL_SPEED)?;
@@ -205,7 +253,8 @@ impl<'a> Trial<'a> {
 
     fn steady(&self, capacity: f64, load_percent: u64) -> Result<Figures> {
         let per_second = capacity * load_percent as f64 / 100.0;
-        let mut figures = self.offer(per_second, &[(USUAL_SPEED, UNTIL_STEADY)], STEADY)?;
+        let load = [self.bottleneck.value_argument()];
+        let mut figures = self.offer(&load, per_second, &[(USUAL_SPEED, UNTIL_STEADY)], STEADY)?;
 
         let served_percent = 100.0 * rate_of(&figures)? / capacity;
         figures.0.insert("served_percent".to_owned(), served_percent.round());
@@ -214,14 +263,22 @@ impl<'a> Trial<'a> {
 
     fn slowdown(&self, capacity: f64) -> Result<Figures> {
         let warm_up = [(USUAL_SPEED, SLOWDOWN), (SLOWDOWN_SPEED, SLOWDOWN)];
-        Ok(self.offer(capacity / 2.0, &warm_up, AFTER_SLOWDOWN)?.of_a("slowdown"))
+        let load = [self.bottleneck.value_argument()];
+        Ok(self.offer(&load, capacity / 2.0, &warm_up, AFTER_SLOWDOWN)?.of_a("slowdown"))
     }
 
-    /// Offers writes while the bottleneck has each speed of `warm_up` for its time, and then measures at the usual speed.
-    fn offer(&self, per_second: f64, warm_up: &[(u64, Duration)], window: Duration) -> Result<Figures> {
+    /// It has no warm-up, since the greedy client's first burst must not hurt the others either.
+    fn mixed(&self) -> Result<Figures> {
+        Ok(self.offer(&MIXED_LOAD, MODEST_WRITES_PER_SECOND, &[], MIXED)?.of_a("mixed"))
+    }
+
+    /// Offers writes while the bottleneck has each speed of `warm_up` for its time, and then measures at the usual speed. `load` has
+    /// further arguments of the load generator.
+    fn offer(&self, load: &[&str], per_second: f64, warm_up: &[(u64, Duration)], window: Duration) -> Result<Figures> {
         let warm_up_length: Duration = warm_up.iter().map(|(_, length)| length).sum();
         let endpoints = self.nodes.endpoints(self.leader.into());
-        let mut command = self.nodes.loader(&["offer", self.bottleneck.value_argument()], &endpoints);
+        let mut command = self.nodes.loader(&["offer"], &endpoints);
+        command.args(load);
         command.arg(format!("--per-second={per_second:.2}"));
         command.arg(format!("--warm-up-ms={}", warm_up_length.as_millis()));
         command.arg(format!("--window-ms={}", window.as_millis()));

@@ -1,7 +1,7 @@
-//! What the page shows of the parts in which clients ask for too much: `overload` and `reconnect`.
+//! What the page shows of the parts in which clients ask for too much: `overload`, `overload-protocols` and `reconnect`.
 
 use super::block::Block;
-use super::overload::{Bottleneck, LOADS_PERCENT, RECOVERY_LIMIT};
+use super::overload::{Bottleneck, LOADS_PERCENT, OVERLOADS_PERCENT, PROTOCOLS, RECOVERY_LIMIT};
 use super::plot::{Scale, draw_bars};
 use super::reconnect::CLIENTS;
 use super::results::{ONLY_STEP, Section};
@@ -18,6 +18,12 @@ pub(crate) const OVERLOAD_METHOD: &str = "\
     A system's capacity is its own rate with eight writes in flight. Each load runs once, on a new cluster, and the systems run side by side. Writes\n\
     count if they end between its 8th and 28th second. In the slowdown, the links or disks are five times slower for 5 s, at half load.\n\
     Elections and the lease are checked after the load, when the limit is lifted and the cluster answers again.";
+
+pub(crate) const PROTOCOLS_METHOD: &str = "\
+    Here raftd runs alone behind the narrow links of the [last section](#overload), with the same load in each of its protocols. A Redis client opens a\n\
+    connection for each write, and closes it when it gives up after 5 s. Its lease is a key with a TTL, which a script renews.\n\n\
+    In the mixed load, one greedy client keeps 2,000 writes of 12 KB in flight for 30 s. At the same node, 32 modest clients each write 128 bytes once\n\
+    a second, and 32 more renew a lease of 10 s each.";
 
 pub(crate) const RECONNECT_METHOD: &str = "\
     A thousand clients connect to raftd at once, from one address and with TLS (P-256), in one round. Each repeats a write with a timeout of 5 s until it\n\
@@ -80,6 +86,34 @@ fn overload_table(section: &Section, bottleneck: Bottleneck) -> Block {
     Block::Text(markdown(&head, rows.into_iter()))
 }
 
+pub(crate) fn protocols(section: &Section) -> Block {
+    // A cell is the sum of `figures`.
+    let row = |label: &str, at: u64, figures: &[&str], unit: Unit| {
+        let value = |protocol: &str| {
+            let median = |figure| section.median(System::Raftd.name(), at, &format!("{protocol}.{figure}"));
+            figures.iter().map(median).sum()
+        };
+        let mut cells = vec![label.to_owned()];
+        cells.extend(PROTOCOLS.map(|(protocol, _)| unit.print(value(protocol))));
+        cells
+    };
+
+    let mut rows = vec![row("capacity, writes per second", ONLY_STEP, &["capacity"], Unit::TENTHS)];
+    for load in OVERLOADS_PERCENT {
+        rows.push(row(&format!("successful at {}, % of it", load_name(load)), load, &["served_percent"], Unit::WHOLE));
+        rows.push(row("… expired leases", load, &["expired_leases"], Unit::WHOLE));
+    }
+    rows.extend([
+        row("mixed load: successful writes of modest clients", ONLY_STEP, &["mixed.succeeded"], Unit::WHOLE),
+        row("… failed ones", ONLY_STEP, &["mixed.refused", "mixed.unknown"], Unit::WHOLE),
+        row("… expired leases", ONLY_STEP, &["mixed.expired_leases"], Unit::WHOLE),
+    ]);
+
+    let mut head = vec![Bottleneck::Link.title()];
+    head.extend(PROTOCOLS.map(|(_, title)| title));
+    Block::Text(markdown(&head, rows.into_iter()))
+}
+
 fn load_name(percent: u64) -> String {
     format!("{} × the capacity", percent as f64 / 100.0)
 }
@@ -124,5 +158,13 @@ mod tests {
         let times = section("link.slowdown.failing_until_ms", &[("raftd", 1, 1_500.0), ("etcd", 1, 25_000.0)]);
         let Block::Text(table) = overload_table(&times, Bottleneck::Link) else { panic!("a table is text") };
         assert!(table.contains("succeed | 1.5 | over 20 |"), "{table}");
+    }
+
+    #[test]
+    fn a_modest_write_has_failed_whether_or_not_its_outcome_is_known() {
+        let mut failures = section("etcd.mixed.refused", &[("raftd", 1, 2.0)]);
+        failures.points.extend(section("etcd.mixed.unknown", &[("raftd", 1, 3.0)]).points);
+        let Block::Text(table) = protocols(&failures) else { panic!("a table is text") };
+        assert!(table.lines().any(|line| line.contains("failed ones") && line.contains("| 5 |")), "{table}");
     }
 }

@@ -37,6 +37,8 @@ pub(crate) enum Part {
     RoundTrips,
     /// Writes at a fixed rate, up to ten times what a narrow link or a slow disk can carry; needs root
     Overload,
+    /// The same for raftd's clients in each protocol, and modest clients beside a greedy one; needs root
+    OverloadProtocols,
     /// A thousand clients connect to raftd at once, with TLS and passwords
     Reconnect,
     /// Writes by number of members; this and the following parts measure raftd alone
@@ -74,6 +76,7 @@ impl Part {
             Self::Million => "One million keys",
             Self::RoundTrips => "Round trips between distant sites",
             Self::Overload => "Overload",
+            Self::OverloadProtocols => "Overload in each protocol",
             Self::Reconnect => "A thousand clients reconnect",
             Self::Nodes => "Writes by cluster size",
             Self::Connections => "Writes by number of connections",

@@ -3,7 +3,7 @@
 use super::block::Block;
 use super::curves::{self, Curve};
 use super::loads::{FLOOR, SATURATED, SINGLE};
-use super::overload_sections::{OVERLOAD_METHOD, RECONNECT_METHOD, overload, reconnect};
+use super::overload_sections::{OVERLOAD_METHOD, PROTOCOLS_METHOD, RECONNECT_METHOD, overload, protocols, reconnect};
 use super::part::Part;
 use super::plot::{Line, Scale, draw, draw_bars};
 use super::results::{ONLY_STEP, Section, median};
@@ -26,6 +26,7 @@ pub(crate) fn blocks(part: Part, section: &Section) -> Vec<Block> {
         Part::Memory => vec![memory(section)],
         Part::RoundTrips => round_trips(section),
         Part::Overload => overload(section),
+        Part::OverloadProtocols => vec![protocols(section)],
         Part::Reconnect => vec![reconnect(section)],
         Part::Nodes => curve(part, section, &curves::MEMBERS),
         Part::Connections => curve(part, section, &curves::CONNECTIONS),
@@ -86,6 +87,7 @@ const fn method(part: Part) -> &'static str {
              the round trip is 120 ms, the client runs beside its node, and both systems have the [timers](../operate/sites.md#timers) for that distance."
         }
         Part::Overload => OVERLOAD_METHOD,
+        Part::OverloadProtocols => PROTOCOLS_METHOD,
         Part::Reconnect => RECONNECT_METHOD,
         Part::Nodes => {
             "From here on raftd runs alone, for one round and by default with 256 writes in flight. All members share the cores and the disk."

@@ -120,7 +120,13 @@ impl System {
             Part::Redis | Part::RedisReplicated | Part::RedisMemory | Part::Lua | Part::Memory => {
                 !matches!(self, Self::Etcd)
             }
-            Part::Reconnect | Part::Nodes | Part::Connections | Part::Keys | Part::Values | Part::Followers => {
+            Part::OverloadProtocols
+            | Part::Reconnect
+            | Part::Nodes
+            | Part::Connections
+            | Part::Keys
+            | Part::Values
+            | Part::Followers => {
                 matches!(self, Self::Raftd)
             }
         }

@@ -51,7 +51,7 @@ enum Protocol {
 enum What {
     /// Keep requests in flight, and measure throughput and latency
     Run(Plan),
-    /// Write at a fixed rate with a deadline of 5 s, renew a lease, and count what succeeds
+    /// Write at a fixed rate with a deadline of 5 s, renew leases, and count what succeeds
     Offer(Offer),
     /// Enable users in a new raftd cluster with TLS, and let many clients log in at once
     Reconnect(Crowd),

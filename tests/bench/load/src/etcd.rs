@@ -9,14 +9,14 @@ use bytes::Bytes;
 use etcd_api::{
     Client, Code, CompactionRequest, Compare, DeleteRangeRequest, DeleteRangeResponse, Empty, LeaseGrantRequest,
     LeaseId, LeaseResponse, Method, PutRequest, PutResponse, RangeRequest, RangeResponse, RequestOp, Responses,
-    SnapshotResponse, Status, StatusResponse, TxnRequest, TxnResponse, WatchCreateRequest, WatchRequest, WatchResponse,
+    SnapshotResponse, StatusResponse, TxnRequest, TxnResponse, WatchCreateRequest, WatchRequest, WatchResponse,
     compare_result, compare_target,
 };
 use tokio::net::TcpStream;
 use tokio::sync::{Mutex, mpsc};
 use tokio::time::{sleep, timeout};
 
-use crate::{Read, Renewal, Target};
+use crate::{DEADLINE, Outcome, Read, Renewal, Target};
 
 /// How long [`Target::put_with_retries`] waits for one node before it tries the next.
 const NODE_LIMIT: Duration = Duration::from_millis(100);
@@ -105,8 +105,17 @@ impl Target for Etcd {
         self.put_until_events(value, endpoint, 1, 1).await
     }
 
-    fn is_refusal(error: &anyhow::Error) -> bool {
-        error.downcast_ref::<Status>().is_some_and(|status| status.code == Code::ResourceExhausted)
+    async fn put_with_deadline(&self, key: Bytes, value: Bytes) -> Outcome {
+        // As gRPC's libraries do, it tells the server.
+        let limit = format!("{}m", DEADLINE.as_millis());
+        let node = self.first.clone().with_metadata("grpc-timeout", &limit).expect("it has only digits and a letter");
+
+        let request = PutRequest { key, value, ..PutRequest::default() };
+        match timeout(DEADLINE, node.call::<PutResponse>(Method::Put, &request)).await {
+            Ok(Ok(_)) => Outcome::Applied,
+            Ok(Err(status)) if status.code == Code::ResourceExhausted => Outcome::Refused,
+            Ok(Err(_)) | Err(_) => Outcome::Unknown,
+        }
     }
 
     async fn grant_lease(&self, ttl: Duration) -> Result<u64> {

@@ -113,35 +113,16 @@ pub trait Target: Clone + Send + Sync + 'static {
     }
 
     /// Writes a key, and gives up after [`DEADLINE`].
-    fn put_with_deadline(&self, key: Bytes, value: Bytes) -> impl Future<Output = Outcome> + Send {
-        async {
-            match tokio::time::timeout(DEADLINE, self.put(key, value)).await {
-                Ok(Ok(())) => Outcome::Applied,
-                Ok(Err(error)) if Self::is_refusal(&error) => Outcome::Refused,
-                Ok(Err(_)) | Err(_) => Outcome::Unknown,
-            }
-        }
-    }
+    fn put_with_deadline(&self, key: Bytes, value: Bytes) -> impl Future<Output = Outcome> + Send;
 
-    /// Whether an error of [`Target::put`] says that the write is not applied.
-    fn is_refusal(_error: &anyhow::Error) -> bool {
-        false
-    }
-
-    /// Grants a lease, and returns its ID.
-    fn grant_lease(&self, _ttl: Duration) -> impl Future<Output = Result<u64>> + Send {
-        async { bail!("this load needs --protocol native or etcd") }
-    }
+    /// Grants a lease, and returns its ID. For Redis that is a lock: a key that expires.
+    fn grant_lease(&self, ttl: Duration) -> impl Future<Output = Result<u64>> + Send;
 
     /// Renews a lease.
-    fn renew_lease(&self, _id: u64) -> impl Future<Output = Result<Renewal>> + Send {
-        async { bail!("this load needs --protocol native or etcd") }
-    }
+    fn renew_lease(&self, id: u64) -> impl Future<Output = Result<Renewal>> + Send;
 
     /// The current term.
-    fn term(&self) -> impl Future<Output = Result<u64>> + Send {
-        async { bail!("this load needs --protocol native or etcd") }
-    }
+    fn term(&self) -> impl Future<Output = Result<u64>> + Send;
 
     /// Reads a key.
     fn get(&self, key: Bytes, read: Read) -> impl Future<Output = Result<Option<Bytes>>> + Send;

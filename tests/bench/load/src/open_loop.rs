@@ -1,7 +1,9 @@
 //! The open loop: writes are sent at a fixed rate, however the cluster copes, as independent clients send them.
 //!
-//! Meanwhile another client renews a lease. A cluster that is far behind cannot tell whether the lease has expired, so the
+//! Meanwhile other clients renew a lease each. A cluster that is far behind cannot tell whether a lease has expired, so the
 //! measurement ends only when a renewal after the load is answered.
+//!
+//! In a mixed load, a greedy client keeps many writes in flight on one connection beside all this. Its own writes do not count.
 
 use std::io::Write as _;
 use std::time::Duration;
@@ -10,10 +12,10 @@ use anyhow::{Context, Result, ensure};
 use bytes::Bytes;
 use serde::Serialize;
 use tokio::task::JoinSet;
-use tokio::time::{Instant, interval, sleep_until, timeout};
+use tokio::time::{Instant, interval, sleep, sleep_until, timeout};
 
 use crate::closed_loop::Data;
-use crate::usage::{own_cpu, per};
+use crate::usage::{allow_many_files, own_cpu, per};
 use crate::{DEADLINE, Outcome, Renewal, Target};
 
 const LEASE_TTL: Duration = Duration::from_secs(10);
@@ -21,6 +23,8 @@ const LEASE_TTL: Duration = Duration::from_secs(10);
 const PROMPT: Duration = Duration::from_secs(1);
 /// How long the cluster may take to answer a renewal after the load.
 const PATIENCE: Duration = Duration::from_secs(90);
+/// The greedy client's pause after a failed write, so that refusals do not make the CPU the bottleneck.
+const GREEDY_PAUSE: Duration = Duration::from_secs(1);
 
 /// The load to offer.
 #[derive(Clone, Copy, Debug, clap::Args)]
@@ -31,6 +35,15 @@ pub(crate) struct Offer {
     /// Clients, which take turns
     #[arg(long, default_value_t = 64, value_parser = clap::value_parser!(u64).range(1..))]
     connections: u64,
+    /// Further clients, which renew a lease each
+    #[arg(long, default_value_t = 1)]
+    leases: u64,
+    /// Writes that one greedy client keeps in flight meanwhile
+    #[arg(long, default_value_t = 0)]
+    greedy_in_flight: u64,
+    /// Size of its values in bytes
+    #[arg(long, default_value_t = 12_000)]
+    greedy_value_bytes: usize,
     #[command(flatten)]
     data: Data,
     /// Load before the measurement, in ms
@@ -49,7 +62,7 @@ pub(crate) struct Measured {
     window: Summary,
     /// By how much the term has grown, from before the warm-up to the last renewal.
     elections: u64,
-    expired_leases: u64,
+    expired_leases: usize,
     /// The longest delay of this program in sending a write. If it is large, the machine was the bottleneck.
     longest_lag_ms: u128,
     client_cpu_ms: u64,
@@ -116,15 +129,20 @@ impl Summary {
 /// Offers the load. Prints `writing` when it starts.
 pub(crate) async fn run<T: Target>(endpoints: &[String], offer: Offer) -> Result<Measured> {
     ensure!((0.01..=1e6).contains(&offer.per_second), "--per-second must be between 0.01 and 1000000");
+    // Each write of a Redis client has a connection.
+    allow_many_files()?;
     let clients = connect::<T>(endpoints, offer.connections).await?;
-    let holder = T::connect(endpoints).await?;
-    let first_term = holder.term().await?;
-    let lease = holder.grant_lease(LEASE_TTL).await?;
+    let greedy = T::connect(endpoints).await?;
+    let observer = T::connect(endpoints).await?;
+    let first_term = observer.term().await?;
+    let holders = grant_leases::<T>(endpoints, offer.leases).await?;
 
     writeln!(std::io::stdout(), "writing").context("cannot write to standard output")?;
     let begun = Instant::now();
     let length = Duration::from_millis(offer.warm_up_ms + offer.window_ms);
-    let renewing = tokio::spawn(keep_renewing(holder.clone(), lease, begun + length));
+    let renewals: JoinSet<_> =
+        holders.into_iter().map(|(holder, lease)| keep_renewing(holder, lease, begun + length)).collect();
+    let flood = flood(&greedy, offer);
 
     let value = offer.data.value();
     let spacing = Duration::from_secs_f64(1.0 / offer.per_second);
@@ -147,12 +165,13 @@ pub(crate) async fn run<T: Target>(endpoints: &[String], offer: Offer) -> Result
     }
 
     let writes = writes.join_all().await;
-    let renewal = timeout(PATIENCE, renewing).await.context("no renewal was answered after the load")??;
+    drop(flood);
+    let renewals = timeout(PATIENCE, renewals.join_all()).await.context("no renewal was answered after the load")?;
     Ok(Measured {
         offered_per_s: offer.per_second,
         window: Summary::of(&writes, offer.warm_up_ms, offer.window_ms),
-        elections: holder.term().await?.saturating_sub(first_term),
-        expired_leases: u64::from(renewal == Renewal::Expired),
+        elections: observer.term().await?.saturating_sub(first_term),
+        expired_leases: renewals.iter().filter(|renewal| **renewal == Renewal::Expired).count(),
         longest_lag_ms: longest_lag.as_millis(),
         client_cpu_ms: own_cpu()? / 1_000,
     })
@@ -166,6 +185,35 @@ async fn connect<T: Target>(endpoints: &[String], count: u64) -> Result<Vec<T>> 
         clients.spawn(async move { client.put("first".into(), Bytes::new()).await.map(|()| client) });
     }
     clients.join_all().await.into_iter().collect()
+}
+
+/// Returns clients with a lease each.
+async fn grant_leases<T: Target>(endpoints: &[String], count: u64) -> Result<Vec<(T, u64)>> {
+    let mut holders = JoinSet::new();
+    for _ in 0..count {
+        let holder = T::connect(endpoints).await?;
+        holders.spawn(async move { holder.grant_lease(LEASE_TTL).await.map(|lease| (holder, lease)) });
+    }
+    holders.join_all().await.into_iter().collect()
+}
+
+/// Keeps the writes of the greedy client in flight, until the result is dropped.
+fn flood<T: Target>(greedy: &T, offer: Offer) -> JoinSet<()> {
+    let value = Data { value_bytes: offer.greedy_value_bytes, ..offer.data }.value();
+    let mut writers = JoinSet::new();
+    for number in 0..offer.greedy_in_flight {
+        let greedy = greedy.clone();
+        let key = Bytes::from(format!("greedy/{number}"));
+        let value = value.clone();
+        writers.spawn(async move {
+            loop {
+                if greedy.put(key.clone(), value.clone()).await.is_err() {
+                    sleep(GREEDY_PAUSE).await;
+                }
+            }
+        });
+    }
+    writers
 }
 
 /// Renews a lease three times per TTL. Returns the first answer to a renewal that was sent after `end`.

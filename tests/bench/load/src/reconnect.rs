@@ -8,13 +8,12 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use hdrhistogram::Histogram;
 use kv_client::{Change, Client, Credentials, Password, Tls};
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use serde::Serialize;
 use tokio::runtime::Builder;
 use tokio::task::{JoinSet, spawn_blocking};
 use tokio::time::sleep;
 
-use crate::usage::own_cpu;
+use crate::usage::{allow_many_files, own_cpu};
 
 /// The name of the first user, and of the role that all have.
 const ROOT: &str = "root";
@@ -89,9 +88,8 @@ struct Entry {
 impl Crowd {
     /// Enables users in a new cluster, and measures.
     pub(crate) async fn run(&self, endpoints: &[String]) -> Result<Measured> {
-        // The usual soft limit is 1,024 files, and a client may connect to every node.
-        let files = getrlimit(Resource::Nofile);
-        setrlimit(Resource::Nofile, Rlimit { current: files.maximum, ..files })?;
+        // A client may connect to every node.
+        allow_many_files()?;
 
         let password = Password::new(self.password.as_str())?;
         let root = self.client(endpoints, Credentials::new(ROOT, password.clone()))?;

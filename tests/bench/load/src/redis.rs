@@ -9,7 +9,9 @@
 //! then reports that only when it is asked again, or up to a second later. So unless another connection is writing, `WAIT 1` goes
 //! first: once a replica has the write, it syncs before it reads the next question.
 
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
 use bytes::Bytes;
@@ -17,8 +19,9 @@ use redis_resp::encode_request;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
 use tokio::sync::{mpsc, oneshot};
+use tokio::time::timeout;
 
-use crate::{Read, Target};
+use crate::{DEADLINE, Outcome, Raftd, Read, Renewal, Target};
 
 /// More than the requests in flight on one connection.
 const MAX_WAITING: usize = 1 << 14;
@@ -26,12 +29,22 @@ const MAX_WAITING: usize = 1 << 14;
 /// The writes of [`Target::put_in_multi`].
 const MULTI_WRITES: usize = 8;
 
+/// Renews a lock whose value is its TTL. Returns nil if it has expired.
+const RENEW: &str =
+    "local ttl = redis.call('GET', KEYS[1]) if ttl then redis.call('PEXPIRE', KEYS[1], ttl) end return ttl";
+
+/// How many locks were taken.
+static LOCKS: AtomicU64 = AtomicU64::new(0);
+
 /// How many connections are waiting for their writes.
 static WRITING: AtomicUsize = AtomicUsize::new(0);
 
 /// A connection. With `WAITAOF`, that command follows its writes.
 #[derive(Clone, Debug)]
-pub(crate) struct Redis<const WAITAOF: bool>(mpsc::Sender<Request>);
+pub(crate) struct Redis<const WAITAOF: bool> {
+    endpoints: Arc<[String]>,
+    requests: mpsc::Sender<Request>,
+}
 
 #[derive(Debug)]
 struct Request {
@@ -45,7 +58,7 @@ impl<const WAITAOF: bool> Redis<WAITAOF> {
         let (reply, replied) = oneshot::channel();
         let words = [command.into()].into_iter().chain(arguments).collect();
         let needs_waitaof = WAITAOF && matches!(command, "SET" | "MSET");
-        let is_sent = self.0.send(Request { words, needs_waitaof, reply }).await.is_ok();
+        let is_sent = self.requests.send(Request { words, needs_waitaof, reply }).await.is_ok();
         replied.await.ok().filter(|_| is_sent).with_context(|| format!("{command} has failed"))
     }
 
@@ -58,11 +71,9 @@ impl<const WAITAOF: bool> Target for Redis<WAITAOF> {
     const NAME: &'static str = if WAITAOF { "redis-waitaof" } else { "redis" };
 
     async fn connect(endpoints: &[String]) -> Result<Self> {
-        let stream = TcpStream::connect(endpoints.first().context("no endpoints given")?).await?;
-        stream.set_nodelay(true)?;
         let (requests, waiting) = mpsc::channel(MAX_WAITING);
-        tokio::spawn(serve(BufReader::new(stream), waiting));
-        Ok(Self(requests))
+        tokio::spawn(serve(connect(endpoints).await?, waiting));
+        Ok(Self { endpoints: endpoints.into(), requests })
     }
 
     async fn put(&self, key: Bytes, value: Bytes) -> Result<()> {
@@ -84,6 +95,39 @@ impl<const WAITAOF: bool> Target for Redis<WAITAOF> {
             self.put(key.clone(), value.clone()).await?;
         }
         self.call("EXEC", []).await.map(drop)
+    }
+
+    /// A Redis client gives up by closing its connection, so each of these writes has its own.
+    async fn put_with_deadline(&self, key: Bytes, value: Bytes) -> Outcome {
+        let mut request = Vec::new();
+        encode_request(&["SET".into(), key, value], &mut request);
+        let write = async {
+            let mut stream = connect(&self.endpoints).await?;
+            stream.write_all(&request).await?;
+            read_reply(&mut stream).await
+        };
+
+        match timeout(DEADLINE, write).await {
+            Ok(Ok(_)) => Outcome::Applied,
+            Ok(Err(_)) | Err(_) => Outcome::Unknown,
+        }
+    }
+
+    async fn grant_lease(&self, ttl: Duration) -> Result<u64> {
+        let id = LOCKS.fetch_add(1, Ordering::Relaxed);
+        let ttl_ms = Bytes::from(ttl.as_millis().to_string());
+        self.call("SET", [lock_key(id), ttl_ms.clone(), "PX".into(), ttl_ms]).await?;
+        Ok(id)
+    }
+
+    async fn renew_lease(&self, id: u64) -> Result<Renewal> {
+        let ttl = self.call("EVAL", [RENEW.into(), "1".into(), lock_key(id)]).await?;
+        Ok(if ttl.is_some() { Renewal::Renewed } else { Renewal::Expired })
+    }
+
+    /// Only raftd has terms, and tells them in its own protocol.
+    async fn term(&self) -> Result<u64> {
+        Raftd::connect(&self.endpoints).await?.term().await
     }
 
     async fn get(&self, key: Bytes, _: Read) -> Result<Option<Bytes>> {
@@ -112,6 +156,16 @@ impl<const WAITAOF: bool> Target for Redis<WAITAOF> {
         // There is no history.
         Ok(())
     }
+}
+
+async fn connect(endpoints: &[String]) -> Result<BufReader<TcpStream>> {
+    let stream = TcpStream::connect(endpoints.first().context("no endpoints given")?).await?;
+    stream.set_nodelay(true)?;
+    Ok(BufReader::new(stream))
+}
+
+fn lock_key(id: u64) -> Bytes {
+    format!("lock:{id}").into()
 }
 
 /// Sends the waiting requests together. An error ends the connection, and with it all of them.

@@ -10,6 +10,7 @@ use std::str::FromStr;
 
 use anyhow::{Context, Result};
 use raftd_local::usage::{cpu_time, number_after, peak_resident_bytes, resident_bytes};
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use serde::Serialize;
 
 /// A server process.
@@ -101,6 +102,12 @@ impl Usage {
 #[expect(clippy::cast_precision_loss, reason = "a rate needs no more than 52 bits")]
 pub(crate) fn per(part: u64, whole: u64) -> f64 {
     (part as f64 / whole.max(1) as f64 * 100.0).round() / 100.0
+}
+
+/// Raises this process's limit of open files as far as it may. The usual one is 1,024.
+pub(crate) fn allow_many_files() -> Result<()> {
+    let files = getrlimit(Resource::Nofile);
+    Ok(setrlimit(Resource::Nofile, Rlimit { current: files.maximum, ..files })?)
 }
 
 /// The CPU time of this process in µs.
