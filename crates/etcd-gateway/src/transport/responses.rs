@@ -123,7 +123,12 @@ impl Sink {
     /// The same for a piece of a read's only message.
     pub(crate) async fn send_piece(&mut self, data: Vec<u8>) -> Result<(), Status> {
         let mut charge = self.account.charge();
-        charge.add(data.capacity())?;
+        if charge.add(data.capacity()).is_err() {
+            // Its own earlier pieces may be all that its connection holds. Then the read goes on with one at a time.
+            charge.shrink_to(0);
+            self.written().await;
+            charge.add(data.capacity())?;
+        }
         self.queue(charge.hold(data)).await
     }
 
@@ -308,6 +313,19 @@ mod tests {
         }
         assert_eq!(pool.held_bytes(), 0);
         assert_eq!(unread[0].as_ptr(), unread[1].as_ptr());
+    }
+
+    #[tokio::test]
+    async fn a_long_read_slows_down_beside_a_greedy_connection() {
+        let pool = Arc::new(Pool::new(1 << 20));
+        let mut greedy = Account::new(&pool).charge();
+        greedy.add(1 << 19).unwrap();
+
+        let (mut sink, response) = Encoding::Grpc.stream(oneshot::channel().1, &Account::new(&pool));
+        sink.send_piece(vec![1; 100_000]).await.unwrap();
+        let mut body = response.into_body();
+        let (sent, ()) = tokio::join!(biased; sink.send_piece(vec![2; 100_000]), async { drop(body.frame().await) });
+        assert_eq!(sent, Ok(()));
     }
 
     #[tokio::test]
