@@ -13,7 +13,6 @@ use crate::checkers::serving::{self, Purpose};
 use crate::coverage::Count;
 use crate::healthy::converge;
 use crate::network::Conditions;
-use crate::random::Random;
 use crate::scenario::{Bottleneck, LoadPlan};
 use crate::time::{MILLIS, SECONDS, Time};
 use crate::world::World;
@@ -259,10 +258,9 @@ impl Load<'_> {
     }
 }
 
-/// The log has only the bytes of a Redis value that have changed, so no two neighbours may be alike.
+/// The log has only the bytes of a Redis value that have changed, so each differs from the others all along.
 fn distinct_value(number: u64) -> Vec<u8> {
-    let mut random = Random::new(number, 71);
-    VALUE.iter().map(|_| random.bits() as u8).collect()
+    number.to_le_bytes().repeat(VALUE.len() / size_of::<u64>())
 }
 
 fn large_write() -> Command {
