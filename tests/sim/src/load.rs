@@ -7,7 +7,6 @@ use std::time::Duration;
 use bytes::Bytes;
 use kv_client::ClientConfig;
 use kv_store::{Command, LeaseId};
-use raft_node::testing::guards::Circumstance;
 
 use crate::checkers::serving::{self, Purpose};
 use crate::coverage::Count;
@@ -98,7 +97,8 @@ impl Load<'_> {
     /// The followers' disks stall, so that nothing commits for a while. That is no overload: the writes that have waited
     /// drain in time. An `impatient` program's do not, and it must be the only one to be refused.
     fn pause(&mut self, leader: usize, impatient: Option<usize>) {
-        let until = self.world.now + PAUSE;
+        let begin = self.world.now;
+        let until = begin + PAUSE;
         for node in (0..self.world.scenario.nodes).filter(|node| *node != leader) {
             self.world.node_mut(node).stalled_until = until;
         }
@@ -106,14 +106,17 @@ impl Load<'_> {
         while self.world.now < until && self.world.violation.is_none() {
             self.offer(CAPACITY / 2, SECONDS / 5);
             if let Some(impatient) = impatient {
-                self.world.offer(impatient, Purpose::Load, large_write());
+                self.world.offer(impatient, Purpose::Impatient, large_write());
             }
         }
         self.offer(CAPACITY / 10, RECOVERY_TIME + 3 * SECONDS);
+
+        let patient = self.world.crowd.ended.iter().filter(|write| write.purpose != Purpose::Impatient);
+        let served = serving::check_served(patient, &(begin..self.world.now));
+        self.world.require_property("A pause is not overload", served);
     }
 
     fn slow_down(&mut self, factor: u64, lasts: Time) {
-        self.world.checkers.alarms.note_everywhere(Circumstance::Overload);
         self.set_capacity(factor);
         self.offer(CAPACITY / 2, lasts);
 
@@ -122,7 +125,6 @@ impl Load<'_> {
     }
 
     fn overload(&mut self) {
-        self.world.checkers.alarms.note_everywhere(Circumstance::Overload);
         let rate = CAPACITY * self.plan.overload_factor;
         self.offer(rate, ONSET_TIME);
 
@@ -143,7 +145,6 @@ impl Load<'_> {
 
     /// The load comes from Redis clients. Nothing refuses them, and each closes its connection when it gives up.
     fn overload_with_redis(&mut self) {
-        self.world.checkers.alarms.note_everywhere(Circumstance::Overload);
         let begin = self.world.now;
         self.offer_redis(ONSET_TIME);
 
@@ -195,7 +196,6 @@ impl Load<'_> {
         let served = serving::check_served(&self.world.crowd.ended, &(due..self.world.now));
         self.world.require_property("Recovery", served);
         self.world.coverage.count(Count::RecoveredUnderLoad);
-        self.world.checkers.alarms.end_everywhere(Circumstance::Overload);
     }
 
     /// Offers `rate` writes a second.
@@ -222,8 +222,9 @@ impl Load<'_> {
         let set = Command::Set { key: "beside".into(), value: "small".into(), if_absent: false };
         self.world.offer(self.bystander, Purpose::Bystander, set);
 
-        // It shares a session with the load. That its lease does not exist shows only when it is applied.
+        // These share a session with the load. That the lease and the key do not exist shows only when they are applied.
         self.world.offer(self.writer, Purpose::Renewal, Command::KeepAlive { id: LeaseId(NonZeroU64::MIN) });
+        self.world.offer(self.writer, Purpose::Release, Command::Delete { key: "lock".into() });
     }
 
     fn check_health(&mut self) {

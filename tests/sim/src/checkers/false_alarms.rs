@@ -39,10 +39,6 @@ impl FalseAlarms {
         self.0.get_mut(node).expect("a machine of this run").remove(&circumstance);
     }
 
-    pub(crate) fn end_everywhere(&mut self, circumstance: Circumstance) {
-        self.0.iter_mut().for_each(|machine| _ = machine.remove(&circumstance));
-    }
-
     pub(crate) fn has_noted(&self, node: usize, circumstance: Circumstance) -> bool {
         self.0.get(node).is_some_and(|machine| machine.contains(&circumstance))
     }

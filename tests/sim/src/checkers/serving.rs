@@ -21,6 +21,9 @@ pub(crate) enum Purpose {
     /// The occasional write of another client.
     Bystander,
     Renewal,
+    Release,
+    /// A client that gives up sooner than a pause lasts.
+    Impatient,
     /// A Redis client that closes its half of the connection at once, and waits for as long as it takes.
     Piped,
 }

@@ -30,6 +30,9 @@ const DRAIN_AFTER: u32 = 10;
 /// A shorter measurement says little.
 const LEAST_INTERVAL: Duration = Duration::from_millis(1);
 
+/// Enough to reach back over the short flights of a drain.
+const KEPT_FLIGHTS: usize = 8;
+
 /// One large command may fill the window for seconds. Small ones may follow it, up to this part of its cost.
 const SPARE_PART: u64 = 8;
 
@@ -55,8 +58,8 @@ pub(super) struct Window {
     slowest: Duration,
     slowest_at: Instant,
 
-    /// The times of the last two probes whose flights did not overlap, and when the later one was completed.
-    flights: [Duration; 2],
+    /// The times of the last probes whose flights did not overlap, newest first, and when that one was completed.
+    flights: [Duration; KEPT_FLIGHTS],
     flight_ended_at: Instant,
 }
 
@@ -92,7 +95,7 @@ impl Default for Window {
             moved_at: Instant(0),
             slowest: Duration::ZERO,
             slowest_at: Instant(0),
-            flights: [Duration::ZERO; 2],
+            flights: [Duration::ZERO; KEPT_FLIGHTS],
             flight_ended_at: Instant(0),
         }
     }
@@ -104,10 +107,13 @@ impl Window {
         MAX_TARGET.min(SLACK + 2 * self.lone_time.unwrap_or_default())
     }
 
-    /// How long a command is in flight at present. A pause lengthens only one of two flights, so it does not count.
+    /// How long a command may be in flight at present. A pause lengthens only one flight, so the longest does not count.
     pub(super) fn flight_time(&self) -> Duration {
-        let [earlier, later] = self.flights;
-        earlier.min(later)
+        let mut flights = self.flights;
+        flights.sort_unstable();
+
+        let [.., second_longest, _] = flights;
+        second_longest
     }
 
     fn size(&self, now: Instant) -> u64 {
@@ -187,8 +193,8 @@ impl Window {
         }
 
         if probe.sent_at >= self.flight_ended_at {
-            let [_, later] = self.flights;
-            self.flights = [later, took];
+            self.flights.rotate_right(1);
+            self.flights[0] = took;
             self.flight_ended_at = now;
         }
 
