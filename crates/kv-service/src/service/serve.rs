@@ -76,11 +76,7 @@ impl ClientService {
                 let filter = Filter { keys, previous, format };
                 self.watches.start(request, filter, from, rights, &self.users.callers, context)?;
             }
-            // A gateway also ends a write in this way, when its client has stopped waiting.
-            ApiCall::Unwatch(number) => {
-                context.node.withdraw(request.client(), Some(number));
-                self.watches.end(&request, number, context);
-            }
+            ApiCall::Unwatch(number) => self.end_request(&request, number, context),
             ApiCall::Progress => self.watches.request_progress(id),
             ApiCall::Credit(size_bytes) => self.watches.add_credit(id, size_bytes, &self.users.callers, context),
             ApiCall::Inquiry(inquiry) => {
@@ -129,6 +125,12 @@ impl ClientService {
             }
         }
         Ok(())
+    }
+
+    /// Ends a watch, or a write of a gateway whose client has stopped waiting.
+    fn end_request(&mut self, request: &ClientRequest, number: u64, context: &mut Context<'_, '_>) {
+        context.node.withdraw(request.client(), Some(number));
+        self.watches.end(request, number, context);
     }
 
     /// Serves the next part of each transfer. Returns whether it made requests to the node.
