@@ -6,7 +6,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use tokio::sync::{Mutex, Notify};
+use tokio::sync::{Notify, Semaphore};
 
 /// A connection leaves this part of what it has free for the others.
 const FREE_PART: usize = 4;
@@ -24,8 +24,8 @@ pub(crate) struct Total {
 pub(crate) struct Allowance {
     total: Arc<Total>,
     taken: AtomicUsize,
-    /// Keeps its waiting requests in order.
-    line: Mutex<()>,
+    /// Its one permit keeps the waiting requests in order.
+    line: Semaphore,
     returned: Notify,
 }
 
@@ -45,11 +45,11 @@ impl Total {
 impl Allowance {
     pub(crate) fn of(total: &Arc<Total>) -> Arc<Self> {
         let total = Arc::clone(total);
-        Arc::new(Self { total, taken: AtomicUsize::new(0), line: Mutex::new(()), returned: Notify::new() })
+        Arc::new(Self { total, taken: AtomicUsize::new(0), line: Semaphore::new(1), returned: Notify::new() })
     }
 
     pub(crate) async fn take(self: &Arc<Self>, amount: usize) -> Taken {
-        let _first_in_line = self.line.lock().await;
+        let _first_in_line = self.line.acquire().await.expect("it is never closed");
         while !self.has_room_for(amount) {
             self.returned.notified().await;
         }

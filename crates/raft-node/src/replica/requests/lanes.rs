@@ -10,8 +10,8 @@
 //! - If its senders give up before their deadlines, the oldest one is always about to leave, and serving it gains
 //!   nothing. So while senders leave, the newest of equal commands goes first.
 
-use std::cell::OnceCell;
 use std::collections::{BTreeMap, VecDeque};
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -63,7 +63,7 @@ struct Lane {
 struct Waiting {
     command: QueuedCommand,
     /// Few commands are ever asked for them.
-    subjects: OnceCell<Vec<u64>>,
+    subjects: OnceLock<Vec<u64>>,
 }
 
 /// What one sender has waiting.
@@ -103,7 +103,7 @@ impl Lanes {
 
         let lane = self.lanes.entry(sender).or_default();
         lane.size_bytes += command.ticket.size_bytes;
-        lane.commands.push_back(Waiting { command, subjects: OnceCell::new() });
+        lane.commands.push_back(Waiting { command, subjects: OnceLock::new() });
         if lane.commands.len() > 1 {
             return;
         }
