@@ -16,6 +16,9 @@ use crate::audit::Audit;
 use crate::latencies::{CallKind, Receipt};
 use crate::waits::{Arrival, Waited};
 
+/// A shorter attempt under overload would most likely end in doubt.
+const LEAST_ATTEMPT: Duration = Duration::from_secs(1);
+
 /// A request. A watch has the ID of the request that started it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct RequestId {
@@ -91,15 +94,19 @@ impl ClientRequest {
         ClientName { connection: self.id.connection.0, origin }
     }
 
-    /// Whether this is a write that has used up much of its attempt, and whose client has time for a longer one. Clients up to
+    /// Whether this is a write that has used up much of its attempt, and whose client has time for another. Clients up to
     /// release 0.1.4 give their first attempt only a quarter of their timeout.
-    pub(crate) fn has_longer_attempt(&self, now: Instant, time: ClusterTime) -> bool {
+    pub(crate) fn has_another_attempt(&self, now: Instant, time: ClusterTime) -> bool {
         let Some(PendingRead::Write(envelope)) = &self.read else { return false };
         let Some(session) = session_of_write(envelope) else { return false };
 
         let attempt = self.deadline.since(self.receipt.at);
         let left = Duration::from_nanos(session.deadline.0.saturating_sub(time.0));
-        now.since(self.receipt.at) > attempt / 3 && left > attempt
+        let beyond_attempt = left.saturating_sub(self.deadline.since(now));
+
+        // The margin is for the client's estimate of cluster time.
+        let is_last = beyond_attempt < attempt / 4 || left < LEAST_ATTEMPT.min(attempt);
+        now.since(self.receipt.at) > attempt / 3 && !is_last
     }
 
     pub(crate) const fn arrival(&self) -> Arrival {

@@ -111,6 +111,10 @@ impl Load<'_> {
         }
         self.offer(CAPACITY / 10, RECOVERY_TIME + 3 * SECONDS);
 
+        // Those clients repeat each write during the pause, at other servers too, and so exceed the capacity.
+        if self.plan.is_of_earlier_release {
+            return;
+        }
         let patient = self.world.crowd.ended.iter().filter(|write| write.purpose != Purpose::Impatient);
         let served = serving::check_served(patient, &(begin..self.world.now));
         self.world.require_property("A pause is not overload", served);

@@ -108,7 +108,7 @@ impl ClientService {
         }
 
         // Its client gives up at `Overloaded`, but tries again after a timeout. The queue may only be a burst.
-        if failure == Failure::Overloaded && request.has_longer_attempt(context.now, context.node.cluster_time()) {
+        if failure == Failure::Overloaded && request.has_another_attempt(context.now, context.node.cluster_time()) {
             return Err(RequestError { kind: RequestErrorKind::Timeout, ..request_error(failure) });
         }
 

@@ -44,8 +44,8 @@ impl Commands {
         Self {
             admission: Admission::new(seed, subjects_of),
             in_log: VecDeque::new(),
-            log_window: Window::default(),
-            forward_window: Window::default(),
+            log_window: Window::for_log(),
+            forward_window: Window::for_forwarding(),
         }
     }
 

@@ -16,8 +16,10 @@ use super::ticket::{QueuedCommand, Ticket};
 
 /// The window while no rate is known: some 200 small commands, or half a second of a link with 2 Mbit/s.
 const INITIAL_COST: u64 = 128 << 10;
-/// The smallest window, of four small commands.
-const LEAST_COST: u64 = 2 << 10;
+/// The smallest window for a log, of four small commands.
+const LEAST_LOG_COST: u64 = 2 << 10;
+/// The same for forwarding, of some thirty. Their flight may be long only because others load the leader.
+const LEAST_FORWARD_COST: u64 = 16 << 10;
 
 /// The target is this much more than twice the time of a lone command, so that a slow sync does not close the window.
 const SLACK: Duration = Duration::from_millis(250);
@@ -39,6 +41,7 @@ const SPARE_PART: u64 = 8;
 #[derive(Debug)]
 pub(super) struct Window {
     size: u64,
+    least_size: u64,
     valid_until: Instant,
     /// How long a command takes that waits for no other.
     lone_time: Option<Duration>,
@@ -80,10 +83,19 @@ pub(super) struct Probe {
     is_of_drain: bool,
 }
 
-impl Default for Window {
-    fn default() -> Self {
+impl Window {
+    pub(super) fn for_log() -> Self {
+        Self::with_least_size(LEAST_LOG_COST)
+    }
+
+    pub(super) fn for_forwarding() -> Self {
+        Self::with_least_size(LEAST_FORWARD_COST)
+    }
+
+    fn with_least_size(least_size: u64) -> Self {
         Self {
             size: INITIAL_COST,
+            least_size,
             valid_until: Instant(0),
             lone_time: None,
             is_draining: false,
@@ -99,9 +111,7 @@ impl Default for Window {
             flight_ended_at: Instant(0),
         }
     }
-}
 
-impl Window {
     /// How long a command is in flight while the window is full. It may just miss a sync, and then waits for two.
     fn target(&self) -> Duration {
         MAX_TARGET.min(SLACK + 2 * self.lone_time.unwrap_or_default())
@@ -129,9 +139,9 @@ impl Window {
         // Behind a full window, a command with little time left would be done for nothing.
         let affordable = command.deadline.since(now) / 2;
         if self.is_draining {
-            size = LEAST_COST;
+            size = self.least_size;
         } else if affordable < self.target() {
-            size = scaled(size, affordable, self.target());
+            size = self.scaled(size, affordable, self.target());
         }
 
         self.in_flight < size || command.ticket.cost <= self.spare
@@ -199,8 +209,8 @@ impl Window {
         }
 
         // Later commands can delay it too, if a disk or a machine takes them in the same batch.
-        let was_first = probe.in_flight.saturating_sub(sent.ticket.cost) < LEAST_COST;
-        let was_last = self.in_flight < LEAST_COST || (probe.is_of_drain && self.is_draining);
+        let was_first = probe.in_flight.saturating_sub(sent.ticket.cost) < self.least_size;
+        let was_last = self.in_flight < self.least_size || (probe.is_of_drain && self.is_draining);
         let was_alone = was_first && was_last;
 
         let former_target = self.target();
@@ -220,7 +230,7 @@ impl Window {
     fn end_drain(&mut self, now: Instant, former_target: Duration) {
         self.is_draining = false;
         self.next_drain = now.after(self.target() * DRAIN_AFTER);
-        self.set_size(now, scaled(self.size(now), self.target(), former_target));
+        self.set_size(now, self.scaled(self.size(now), self.target(), former_target));
     }
 
     fn set_size(&mut self, now: Instant, size: u64) {
@@ -232,7 +242,7 @@ impl Window {
     fn measure(&self, now: Instant, probe: Probe) -> u64 {
         // The commands before the probe may have been nearly done, so their time counts too.
         let interval = now.since(probe.moved_at).max(self.slowest).max(LEAST_INTERVAL);
-        scaled(self.completed.wrapping_sub(probe.completed), self.target(), interval)
+        self.scaled(self.completed.wrapping_sub(probe.completed), self.target(), interval)
     }
 
     fn resize(&mut self, now: Instant, probe: Probe) {
@@ -244,10 +254,10 @@ impl Window {
             self.set_size(now, measured);
         }
     }
-}
 
-/// The window for the time `wanted`, if `cost` takes the time `taken`.
-fn scaled(cost: u64, wanted: Duration, taken: Duration) -> u64 {
-    let scaled = u128::from(cost) * wanted.as_nanos() / taken.as_nanos();
-    u64::try_from(scaled).unwrap_or(u64::MAX).max(LEAST_COST)
+    /// The window for the time `wanted`, if `cost` takes the time `taken`.
+    fn scaled(&self, cost: u64, wanted: Duration, taken: Duration) -> u64 {
+        let scaled = u128::from(cost) * wanted.as_nanos() / taken.as_nanos();
+        u64::try_from(scaled).unwrap_or(u64::MAX).max(self.least_size)
+    }
 }
