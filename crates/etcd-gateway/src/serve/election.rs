@@ -1,7 +1,6 @@
 //! The services `Lock` and `Election`, for clients that do not build them from transactions themselves.
 //! [`queue`] has the keys and their rules.
 
-use std::borrow::Cow;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -10,21 +9,18 @@ use etcd_api::{
     ProclaimRequest, Status, UnlockRequest,
 };
 use kv_client::{
-    Client, Compare, Consistency, Get, KeyValue, Keys, KeysNotice, KeysWatch, KeysWatchRequest, Op, OpResult, Put,
-    PutLease, Relation, Revision, Test, Txn,
+    Compare, Consistency, Get, KeyValue, Keys, KeysNotice, KeysWatch, KeysWatchRequest, Op, OpResult, Put, PutLease,
+    Relation, Revision, Test, Txn,
 };
 
 use super::Call;
 use super::lease::lasting_identity;
-use crate::translate::queue::{self, Contender, Step};
+use crate::translate::queue::{self, Contender, Step, Write};
 use crate::translate::{errors, item_bytes, key_value, lease_id, lease_number, number, revision};
 use crate::transport::{RequestStream, Sink};
 
 /// The TTL of the lease of a contender that names none, as in etcd.
 const DEFAULT_TTL: Duration = Duration::from_secs(60);
-
-/// The key of a waiting call was deleted.
-const EXPIRED: Status = Status { code: Code::Unknown, message: Cow::Borrowed("mutex: session is expired") };
 
 pub(crate) async fn lock(call: Call, request: CampaignRequest) -> Result<LockResponse, Status> {
     let CampaignResponse { header, leader } = campaign(call, request).await?;
@@ -49,7 +45,7 @@ pub(crate) async fn campaign(call: Call, request: CampaignRequest) -> Result<Cam
 
     let contender = Contender::new(name.clone(), lease, value);
     let key = contender.key.clone();
-    let (created, at) = Attempt { call: call.clone(), contender }.join().await?.wait_until_first(&name).await?;
+    let (created, at) = Attempt { call: call.clone(), contender }.run(&name).await?;
 
     let leader = Some(LeaderKey { name, key, rev: number(created.0), lease: lease_number(lease) });
     Ok(CampaignResponse { header: call.header(at), leader })
@@ -62,57 +58,51 @@ struct Attempt {
 }
 
 impl Attempt {
-    /// A task of its own writes the key. So a call that is cancelled or times out still learns whether it has one, and deletes it.
-    async fn join(mut self) -> Result<Self, Status> {
-        let client = self.call.client().await?.settling_writes();
-        let timeout = client.timeout();
-
-        let joining = tokio::spawn(async move {
-            let written = client.execute(self.contender.entry()).await.map_err(|error| self.call.failure(error))?;
-            if has_succeeded(&written.results) {
-                self.contender.note_created(written.revision);
-            }
-            Ok(self)
-        });
-
-        let joined = tokio::time::timeout(timeout, joining).await.map_err(|_| errors::TIMEOUT)?;
-        joined.map_err(|_| errors::STOPPED)?
-    }
-
     /// Returns the revision that has created its key, and one at which that is the first.
-    async fn wait_until_first(mut self, name: &[u8]) -> Result<(Revision, Revision), Status> {
+    async fn run(mut self, name: &[u8]) -> Result<(Revision, Revision), Status> {
         let call = &self.call.clone();
+        let mut step = Step::Write(Write::Entry);
+        let mut at = Revision(0);
         let mut slot = None;
 
         loop {
-            let (contenders, at) = call.patiently(|| contenders(call, name, None)).await?;
-
-            match self.contender.advance(&contenders) {
-                Step::Succeed(created) => return Ok((created, at)),
-                Step::Claim(created) => {
-                    let claimed = call.client().await?.execute(self.contender.claim(created)).await;
-                    let claimed = claimed.map_err(|error| call.failure(error))?;
-                    if has_succeeded(&claimed.results) {
-                        return Ok((created, claimed.revision));
-                    }
+            match step {
+                Step::Write(write) => (self, step, at) = self.write(write).await?,
+                Step::List => {
+                    let listed;
+                    (listed, at) = call.patiently(|| contenders(call, name, None)).await?;
+                    step = self.contender.handle_listed(&listed);
                 }
-                Step::Wait { ahead, is_guest } => {
+                Step::Wait(ahead) => {
                     slot = Some(slot.map_or_else(|| call.node.stream_slot(), Ok)?);
-                    let own = is_guest.then_some(&self.contender.key);
+                    let wait =
+                        || async { next_change(call, &mut watch(call, Keys::Key(ahead.clone()), at).await?).await };
 
                     // Without the history it reads the queue again, as after a change.
-                    match call.patiently(|| wait_for_change(call, &ahead, own, at)).await {
+                    match call.patiently(wait).await {
                         Err(status) if status != errors::COMPACTED => return Err(status),
-                        Ok(_) | Err(_) => {}
+                        Ok(_) | Err(_) => step = Step::List,
                     }
                 }
-                Step::Rejoin => {
-                    let joined = self.join().await;
-                    self = joined.map_err(|status| if status == errors::LEASE_NOT_FOUND { EXPIRED } else { status })?;
-                }
-                Step::Expire => return Err(EXPIRED),
+                Step::Succeed(created) => return Ok((created, at)),
+                Step::Expire => return Err(Status::new(Code::Unknown, "mutex: session is expired")),
             }
         }
+    }
+
+    /// A task of its own writes the key. So a call that is cancelled or times out still learns what it has done, and undoes that.
+    async fn write(mut self, write: Write) -> Result<(Self, Step, Revision), Status> {
+        let client = self.call.client().await?.settling_writes();
+        let timeout = client.timeout();
+
+        let writing = tokio::spawn(async move {
+            let written = client.execute(self.contender.op(write)).await.map_err(|error| self.call.failure(error))?;
+            let step = self.contender.handle_written(write, &written.results, written.revision);
+            Ok((self, step, written.revision))
+        });
+
+        let written = tokio::time::timeout(timeout, writing).await.map_err(|_| errors::TIMEOUT)?;
+        written.map_err(|_| errors::STOPPED)?
     }
 }
 
@@ -142,23 +132,6 @@ async fn withdraw(mut call: Call, op: Op) -> Result<(), Status> {
     }
 }
 
-fn has_succeeded(results: &[OpResult]) -> bool {
-    results.first() == Some(&OpResult::Txn { succeeded: true })
-}
-
-/// Waits until one of the keys changes after this revision.
-async fn wait_for_change(call: &Call, key: &Bytes, other: Option<&Bytes>, after: Revision) -> Result<Revision, Status> {
-    let client = call.own_client()?;
-    let change_of =
-        async |key: &Bytes| next_change(call, &mut watch(call, &client, Keys::Key(key.clone()), after).await?).await;
-
-    let Some(other) = other else { return change_of(key).await };
-    tokio::select! {
-        changed = change_of(key) => changed,
-        changed = change_of(other) => changed,
-    }
-}
-
 pub(crate) async fn proclaim(call: Call, request: ProclaimRequest) -> Result<HeaderResponse, Status> {
     let put = |key| Op::Put(Put { key, value: Some(request.value), lease: PutLease::Keep });
     let (is_contender, revision) = as_contender(&call, request.leader, put).await?;
@@ -183,7 +156,7 @@ async fn as_contender(
     );
     let txn = Txn { compares: vec![is_own], then: vec![op(key)], otherwise: Vec::new() };
     let done = call.client().await?.execute(Op::Txn(txn)).await.map_err(|error| call.failure(error))?;
-    Ok((has_succeeded(&done.results), done.revision))
+    Ok((done.results.first() == Some(&OpResult::Txn { succeeded: true }), done.revision))
 }
 
 pub(crate) async fn leader(call: Call, request: ElectionName) -> Result<LeaderResponse, Status> {
@@ -196,8 +169,7 @@ pub(crate) async fn leader(call: Call, request: ElectionName) -> Result<LeaderRe
 pub(crate) async fn observe(call: Call, mut requests: RequestStream, mut sink: Sink) -> Result<(), Status> {
     let (ElectionName { name }, _slot) = (requests.only().await?, call.node.stream_slot()?);
     let (mut found, mut at) = call.patiently(|| first_contender(&call, &name, None)).await?;
-    let start = || async { watch(&call, &call.own_client()?, queue::keys(&name), at).await };
-    let mut watch = call.patiently(start).await?;
+    let mut watch = call.patiently(|| watch(&call, queue::keys(&name), at)).await?;
     let mut sent = None;
     loop {
         if let Some(leader) = found.filter(|leader| sent != Some(leader.mod_revision)) {
@@ -238,9 +210,9 @@ async fn contenders(call: &Call, name: &[u8], at: Option<Revision>) -> Result<(V
     Ok((all, range.revision()))
 }
 
-async fn watch(call: &Call, client: &Client, keys: Keys, after: Revision) -> Result<KeysWatch, Status> {
+async fn watch(call: &Call, keys: Keys, after: Revision) -> Result<KeysWatch, Status> {
     let request = KeysWatchRequest { keys, from: Some(after.next()), previous: false };
-    client.watch_keys(request).await.map_err(|error| call.failure(error))
+    call.own_client()?.watch_keys(request).await.map_err(|error| call.failure(error))
 }
 
 async fn next_change(call: &Call, watch: &mut KeysWatch) -> Result<Revision, Status> {

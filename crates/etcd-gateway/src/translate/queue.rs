@@ -6,16 +6,16 @@
 //! **A key belongs to a lease, not to a call.** A client repeats a failed call with the same lease, perhaps at another node,
 //! while the first call is still cleaning up. That clean-up must remove the key, unless the second call holds the lock:
 //!
-//! 1. The call that has created the key deletes it when it gives up, unless the key was written again.
-//! 2. Any other call is a *guest*. It writes the key only in order to succeed, and joins again if the key is deleted.
-//! 3. A guest that gives up deletes the key only while another contender is ahead, so that no call can have succeeded.
-//!    The creator may have ended with its node.
+//! 1. A call succeeds only as the last one that has written the key, while that is the first in the queue.
+//! 2. A call that gives up deletes the key if it is still the last writer, and no call can have succeeded before its write: it has
+//!    created the key, or another contender was ahead.
+//! 3. The entry of a call does not write a key that exists. So all attempts that time out in one outage leave it to the first.
 
 #[cfg(test)]
 mod tests;
 
 use bytes::Bytes;
-use kv_client::{Compare, KeyValue, Keys, LeaseId, Op, Put, PutLease, Relation, Revision, Test, Txn};
+use kv_client::{Compare, KeyValue, Keys, LeaseId, Op, OpResult, Put, PutLease, Relation, Revision, Test, Txn};
 
 use super::lease_number;
 
@@ -31,32 +31,36 @@ pub(crate) struct Contender {
     pub(crate) key: Bytes,
     lease: LeaseId,
     value: Bytes,
-    role: Role,
+    /// Its last write, while it may still undo that.
+    place: Option<Place>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Role {
-    /// It has nothing to undo.
-    Outside,
-    /// It has created the key at this revision.
-    Creator(Revision),
-    /// It has waited with a key that another call has created at this revision.
-    Guest(Revision),
+struct Place {
+    created: Revision,
+    written: Revision,
 }
 
-/// What a call does next.
+/// What a call does next. The first step is [`Write::Entry`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Step {
-    /// It waits for a change of the key `ahead`, or of its own if it is a guest.
-    Wait { ahead: Bytes, is_guest: bool },
+    Write(Write),
+    /// It lists the contenders.
+    List,
+    /// It waits for a change of this key, and lists them again.
+    Wait(Bytes),
     /// It has succeeded, with a key that was created at this revision.
     Succeed(Revision),
-    /// The same if [`Contender::claim`] does.
-    Claim(Revision),
-    /// It repeats [`Contender::entry`].
-    Rejoin,
     /// It has failed, because its key was deleted.
     Expire,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Write {
+    /// Creates the key, unless it exists.
+    Entry,
+    /// Writes the key that was created at this revision.
+    Claim(Revision),
 }
 
 impl Contender {
@@ -66,70 +70,67 @@ impl Contender {
         let number = lease_number(lease).unsigned_abs();
         let key = [&name, format!("/{sign}{number:x}").as_bytes()].concat().into();
 
-        Self { name, key, lease, value, role: Role::Outside }
+        Self { name, key, lease, value, place: None }
     }
 
-    /// Creates the key. If that succeeds, [`Contender::note_created`] must follow.
-    pub(crate) fn entry(&self) -> Op {
-        self.write_if(Test::Absent)
+    /// Its results must go to [`Contender::handle_written`], even if the caller has left.
+    pub(crate) fn op(&self, write: Write) -> Op {
+        // A call that has written before keeps the value, which is that of a later call.
+        let value = self.place.is_none().then(|| self.value.clone());
+        let put = Op::Put(Put { key: self.key.clone(), value, lease: PutLease::Granted(self.lease) });
+
+        let Write::Claim(created) = write else { return self.only_if(Test::Absent, put) };
+        let is_first = Compare::new(keys(&self.name), Test::CreateRevision(Relation::GreaterOrEqual, created));
+        let put_and_tell = Op::Txn(Txn { compares: vec![is_first], then: vec![put.clone()], otherwise: vec![put] });
+        self.only_if(Test::CreateRevision(Relation::Equal, created), put_and_tell)
     }
 
-    pub(crate) const fn note_created(&mut self, revision: Revision) {
-        self.role = Role::Creator(revision);
+    fn only_if(&self, test: Test, op: Op) -> Op {
+        let compares = vec![Compare::new(Keys::Key(self.key.clone()), test)];
+        Op::Txn(Txn { compares, then: vec![op], otherwise: Vec::new() })
     }
 
-    /// Writes the key that was created at this revision, so that its creator leaves it alone.
-    pub(crate) fn claim(&self, created: Revision) -> Op {
-        self.write_if(Test::CreateRevision(Relation::Equal, created))
+    pub(crate) fn handle_written(&mut self, write: Write, results: &[OpResult], revision: Revision) -> Step {
+        let has_succeeded = |txn: usize| results.get(txn) == Some(&OpResult::Txn { succeeded: true });
+        if !has_succeeded(0) {
+            return Step::List;
+        }
+
+        let created = match write {
+            Write::Entry => revision,
+            Write::Claim(created) if has_succeeded(1) => return self.succeed(created),
+            Write::Claim(created) => created,
+        };
+        self.place = Some(Place { created, written: revision });
+        Step::List
     }
 
-    fn write_if(&self, test: Test) -> Op {
-        let put = Put { lease: PutLease::Granted(self.lease), ..Put::new(self.key.clone(), self.value.clone()) };
-        only_if(vec![self.own(test)], Op::Put(put))
-    }
-
-    fn own(&self, test: Test) -> Compare {
-        Compare::new(Keys::Key(self.key.clone()), test)
-    }
-
-    /// Decides by all `contenders`, as they are after its entry.
-    pub(crate) fn advance(&mut self, contenders: &[KeyValue]) -> Step {
-        let created = contenders.iter().find(|other| other.key == self.key).map(|own| own.create_revision);
-        let role = std::mem::replace(&mut self.role, Role::Outside);
-        let is_guest = !matches!(role, Role::Creator(_));
-
-        let Some(created) = created.filter(|created| is_guest || role == Role::Creator(*created)) else {
-            return if is_guest { Step::Rejoin } else { Step::Expire };
+    pub(crate) fn handle_listed(&mut self, contenders: &[KeyValue]) -> Step {
+        let own = contenders.iter().find(|other| other.key == self.key);
+        let Some(Place { created, written }) = self.place else {
+            return Step::Write(own.map_or(Write::Entry, |own| Write::Claim(own.create_revision)));
+        };
+        let Some(own) = own.filter(|own| own.create_revision == created) else {
+            self.place = None;
+            return Step::Expire;
         };
 
         let earlier = contenders.iter().filter(|other| other.create_revision < created);
-        let Some(ahead) = earlier.max_by_key(|other| other.create_revision) else {
-            return if is_guest { Step::Claim(created) } else { Step::Succeed(created) };
-        };
-
-        self.role = if is_guest { Role::Guest(created) } else { role };
-        Step::Wait { ahead: ahead.key.clone(), is_guest }
-    }
-
-    /// What it must do if it gives up now. The store checks the rules, since any time may pass until this is applied.
-    pub(crate) fn withdrawal(&self) -> Option<Op> {
-        let delete = Op::Delete(Keys::Key(self.key.clone()));
-
-        match self.role {
-            Role::Outside => None,
-            Role::Creator(created) => {
-                Some(only_if(vec![self.own(Test::ModRevision(Relation::Equal, created))], delete))
-            }
-            Role::Guest(created) => {
-                let is_same = self.own(Test::CreateRevision(Relation::Equal, created));
-                let is_first = Compare::new(keys(&self.name), Test::CreateRevision(Relation::GreaterOrEqual, created));
-                let unless_first = Op::Txn(Txn { compares: vec![is_first], then: Vec::new(), otherwise: vec![delete] });
-                Some(only_if(vec![is_same], unless_first))
-            }
+        match earlier.max_by_key(|other| other.create_revision) {
+            Some(ahead) => Step::Wait(ahead.key.clone()),
+            None if own.mod_revision == written => self.succeed(created),
+            None => Step::Write(Write::Claim(created)),
         }
     }
-}
 
-fn only_if(compares: Vec<Compare>, op: Op) -> Op {
-    Op::Txn(Txn { compares, then: vec![op], otherwise: Vec::new() })
+    const fn succeed(&mut self, created: Revision) -> Step {
+        self.place = None;
+        Step::Succeed(created)
+    }
+
+    /// What it must do if it gives up now. The store checks the rule, since any time may pass until this is applied.
+    pub(crate) fn withdrawal(&self) -> Option<Op> {
+        let is_last_writer = Test::ModRevision(Relation::Equal, self.place?.written);
+        Some(self.only_if(is_last_writer, Op::Delete(Keys::Key(self.key.clone()))))
+    }
 }
