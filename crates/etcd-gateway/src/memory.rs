@@ -4,7 +4,7 @@
 //! refused only for what it holds itself:
 //!
 //! - A small message takes no room. The number of calls bounds those.
-//! - Anybody may fill the first half of the pool. The second is for connections that hold little beside the message at hand.
+//! - Anybody may fill most of the pool. The rest is for connections that hold little beside the message at hand.
 //! - The same goes for the number of calls, and there a call that gives something back counts as a modest one.
 //!
 //! The responses of streams take no room either. Their senders wait until the client reads, and `shared` keeps equal ones once.
@@ -32,10 +32,12 @@ pub const MAX_CONNECTION_BYTES: usize = 256 << 20;
 const SMALL_BYTES: usize = 4 << 10;
 /// As much of the message at hand as a modest connection may need: the largest request, or a page of a read.
 const MODEST_MESSAGE_BYTES: usize = 4 << 20;
+/// This part of the pool is kept for modest connections. A larger one would refuse bursts that fit into the memory.
+const RESERVED_PART: usize = 8;
 /// Beside that message, a modest connection holds at most this part of what is free. So each further one that fills up gets less.
 const MODEST_PART: usize = 16;
 /// This part of the pool is left to the requests of open streams, of which many small ones may arrive together.
-const STREAMS_PART: usize = 16;
+const STREAMS_PART: usize = 32;
 /// The most that one stream may take of that: a window of HTTP/2, behind the rest of the last one.
 const STREAM_BYTES: usize = 128 << 10;
 
@@ -210,7 +212,11 @@ impl Charge {
         let other_bytes = own_bytes - self.counted_bytes().min(MODEST_MESSAGE_BYTES);
         let free_bytes = (max_bytes - max_bytes / STREAMS_PART).checked_sub(all_bytes);
         let is_modest = free_bytes.is_some_and(|free_bytes| other_bytes <= free_bytes / MODEST_PART);
-        if is_modest || all_bytes <= max_bytes / 2 { Ok(()) } else { Err(errors::TOO_MANY_REQUESTS) }
+        if is_modest || all_bytes <= max_bytes - max_bytes / RESERVED_PART {
+            Ok(())
+        } else {
+            Err(errors::TOO_MANY_REQUESTS)
+        }
     }
 
     const fn counted_bytes(&self) -> usize {

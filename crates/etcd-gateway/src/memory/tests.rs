@@ -37,11 +37,20 @@ fn a_connection_takes_only_its_share_and_returns_it() {
 #[test]
 fn greedy_connections_leave_room_for_the_largest_request_of_a_modest_one() {
     let pool = pool();
-    let greedy: Vec<_> = (0..16).map(|_| Account::new(&pool)).collect();
+    let greedy: Vec<_> = (0..6).map(|_| Account::new(&pool)).collect();
     let _held: Vec<_> = greedy.iter().map(|account| fill(account, 500_000)).collect();
 
     assert!(message(&Account::new(&pool), crate::MAX_REQUEST_BYTES).is_ok());
     assert_eq!(message(&greedy[1], 500_000).unwrap_err(), errors::TOO_MANY_REQUESTS);
+}
+
+#[test]
+fn a_burst_of_a_few_connections_may_take_most_of_the_pool() {
+    let pool = pool();
+    let accounts = [(); 2].map(|()| Account::new(&pool));
+
+    let burst: Result<Vec<_>, _> = accounts.iter().cycle().take(56).map(|account| message(account, 1 << 20)).collect();
+    assert!(burst.is_ok());
 }
 
 #[test]
