@@ -71,8 +71,8 @@ impl Client {
         Ok(lock?.expect("it never gives up"))
     }
 
-    /// The same, unless `give_up` is ready while another client has the lock. Then it returns `None`. It leaves the queue in the
-    /// background ([`Client::finish_clean_ups`]). For `raftctl lock`.
+    /// The same, unless `give_up` is ready while another client has the lock. Then it leaves the queue, and returns `None`.
+    /// After an error it does so in the background ([`Client::finish_clean_ups`]). For `raftctl lock`.
     #[doc(hidden)]
     pub async fn lock_unless(
         &self,
@@ -92,14 +92,19 @@ impl Client {
         let claim = || self.set_with(lock.key.clone(), value.clone(), options);
         lock.token = until_admitted(claim, give_up.as_mut()).await?.revision;
 
-        while let Some((before, revision)) = lock.predecessor(name).await? {
+        let mut has_given_up = false;
+        while !has_given_up && let Some((before, revision)) = lock.predecessor(name).await? {
             tokio::select! {
                 () = self.wait_for_delete(before, revision.next()) => {}
                 () = lock.lost() => {}
-                () = &mut give_up => return Ok(None),
+                () = &mut give_up => has_given_up = true,
             }
         }
-        Ok(attempt.0.take())
+
+        match attempt.0.take() {
+            Some(lock) if has_given_up => lock.release().await.map(|()| None),
+            lock => Ok(lock),
+        }
     }
 
     /// Returns the key of the client that holds the lock `name`: its value is the holder's, its `create_revision` the token.

@@ -121,8 +121,8 @@ async fn a_settling_client_learns_the_outcome_of_a_write_after_its_deadline() {
     assert_eq!(cluster.value("n").unwrap(), "1");
 }
 
-/// Its steps are the grant, the claim, the listing, and the release or the watch. From one of them on, the server loses all
-/// its responses for longer than the client's timeout, and then refuses some requests.
+/// Its steps are the grant, the claim, the listing, and the release or the watch. The server carries out one of them without a response,
+/// stays silent for longer than the client's timeout, and then refuses some requests.
 #[tokio::test]
 async fn a_lock_that_misses_a_deadline_at_any_step_leaves_nothing_behind() {
     let mut runs = JoinSet::new();
@@ -141,7 +141,8 @@ async fn check_lock_with_outage(step: usize, is_contended: bool) {
     let holder = if is_contended { Some(other.lock("jobs", "other", ttl).await.unwrap()) } else { None };
 
     server.script(vec![Reaction::Answer; step]);
-    server.script(vec![Reaction::ApplyAndBeSilent; 4]);
+    server.script([Reaction::ApplyAndBeSilent]);
+    server.script(vec![Reaction::BeSilent; 3]);
     server.script(vec![Reaction::Fail(RequestErrorKind::Overloaded); 2]);
 
     let client = bounded([server.address.as_str()]);

@@ -142,6 +142,10 @@ impl Command for Locked {
         let mut signals = Signals::listen().map_err(failed)?;
         let ended = self.run_locked(session, &mut signals).await;
 
+        if signals.was_interrupted {
+            return ended;
+        }
+
         // Otherwise the next client would wait for the whole TTL.
         let mut progress = Progress::begin();
         progress.show(&format!("giving back the lock {}", printable(&self.name)));

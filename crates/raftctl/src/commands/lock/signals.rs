@@ -13,22 +13,29 @@ use tokio::signal::unix::{self, SignalKind};
 const FROM_PEOPLE: [Signal; 6] = [Signal::TERM, Signal::HUP, Signal::INT, Signal::QUIT, Signal::USR1, Signal::USR2];
 
 /// Those of [`FROM_PEOPLE`] that are not ignored.
-pub(super) struct Signals(Vec<(Signal, unix::Signal)>);
+pub(super) struct Signals {
+    streams: Vec<(Signal, unix::Signal)>,
+    /// Whether one has asked this process to end.
+    pub(super) was_interrupted: bool,
+}
 
 impl Signals {
     pub(super) fn listen() -> io::Result<Self> {
         let wanted = FROM_PEOPLE.into_iter().filter(|signal| !is_ignored(*signal));
         let listen = |signal: Signal| Ok((signal, unix::signal(SignalKind::from_raw(signal.as_raw()))?));
-        wanted.map(listen).collect::<io::Result<_>>().map(Self)
+        Ok(Self { streams: wanted.map(listen).collect::<io::Result<_>>()?, was_interrupted: false })
     }
 
     pub(super) async fn next(&mut self) -> Signal {
-        poll_fn(|context| {
-            let mut streams = self.0.iter_mut();
+        let signal = poll_fn(|context| {
+            let mut streams = self.streams.iter_mut();
             let received = streams.find_map(|(signal, stream)| stream.poll_recv(context).is_ready().then_some(*signal));
             received.map_or(Poll::Pending, Poll::Ready)
         })
-        .await
+        .await;
+
+        self.was_interrupted |= !is_only_for_the_command(signal);
+        signal
     }
 
     /// Waits for a signal that asks this process to end.
