@@ -16,6 +16,8 @@ use crate::observe::recorder::Observation;
 
 /// How often deadlines are checked.
 const EXPIRY_INTERVAL: Duration = Duration::from_millis(50);
+/// The part of a timeout that counts as its last moment.
+const LAST_PART: u32 = 20;
 
 impl<M: StateMachine, W> Replica<M, W> {
     /// Takes the request of a client that waits until `deadline`.
@@ -222,17 +224,23 @@ impl<M: StateMachine, W> Replica<M, W> {
     pub(super) fn answer_requests(&mut self) {
         let mut answers = std::mem::take(&mut self.shared.answers);
         for (request, answer) in answers.drain(..) {
-            let Some(PendingRequest { kind, requester, timeout, .. }) = self.pending.take(request) else { continue };
+            let Some(PendingRequest { kind, requester, timeout, deadline }) = self.pending.take(request) else {
+                continue;
+            };
 
             if let Requester::Client(_) = requester {
                 self.shared.record(Observation::Answered { id: request.to_short_number(), answer: &answer });
             }
-            if kind == Kind::Command {
+
+            // A reply at the last moment is most likely too late for its client, so it shows no health.
+            let is_late = matches!(answer, Answer::Applied(_)) && deadline.since(self.shared.now) < timeout / LAST_PART;
+            if kind == Kind::Command && !is_late {
                 self.health.all_commands.note(self.shared.now, timeout, &answer);
                 if let Requester::Client(_) = requester {
                     self.health.own_commands.note(self.shared.now, timeout, &answer);
                 }
             }
+
             self.reply(requester, answer);
         }
         self.shared.answers = answers;

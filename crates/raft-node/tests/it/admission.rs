@@ -166,7 +166,8 @@ fn a_flood_of_releases_or_renewals_starves_nobody() {
     for class in [Class::Release, Class::Urgent] {
         let (mut cluster, _) = stalled();
         let flood: Vec<_> = (0..300).map(|_| propose(&mut cluster, 1, class, 2_000)).collect();
-        let others = [Class::Release, Class::Urgent, Class::Ordinary].map(|class| propose(&mut cluster, 2, class, 100));
+        let others = [(Class::Release, 100), (Class::Urgent, 101), (Class::Ordinary, 102)];
+        let others = others.map(|(class, size_bytes)| propose(&mut cluster, 2, class, size_bytes));
 
         for other in others {
             check_order(&mut cluster, &[other, flood[150]]);

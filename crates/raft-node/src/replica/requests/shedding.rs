@@ -13,6 +13,8 @@ use crate::replica::shared::Shared;
 
 /// For the way of the answer to its client, and for the time until the next look at the deadlines.
 const ANSWER_TIME: Duration = Duration::from_millis(250);
+/// Flights vary, and a forwarded command may have to wait at the leader again.
+const NEEDED_FLIGHTS: u32 = 3;
 /// An overload is over when nothing was refused for this long.
 const OVER_AFTER: Duration = Duration::from_secs(5);
 
@@ -23,7 +25,7 @@ pub(super) fn is_too_late(now: Instant, command: &QueuedCommand, flight_time: Du
     }
 
     // The others may take long only because they are large, so each command may wait for a part of its time.
-    let needed = (ANSWER_TIME + 2 * flight_time).min(command.timeout() * 3 / 5);
+    let needed = (ANSWER_TIME + NEEDED_FLIGHTS * flight_time).min(command.timeout() * 3 / 5);
     command.deadline.since(now) < needed
 }
 

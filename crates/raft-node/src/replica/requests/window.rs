@@ -118,12 +118,13 @@ impl Window {
     }
 
     /// How long a command may be in flight at present. A pause lengthens only one flight, so the longest does not count.
+    /// Its backlog may lengthen another, but the window soon brings that back to the target.
     pub(super) fn flight_time(&self) -> Duration {
         let mut flights = self.flights;
         flights.sort_unstable();
 
         let [.., second_longest, _] = flights;
-        second_longest
+        second_longest.min(self.target())
     }
 
     fn size(&self, now: Instant) -> u64 {

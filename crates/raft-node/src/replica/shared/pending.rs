@@ -85,7 +85,7 @@ pub(in crate::replica) struct PendingRequest<W> {
     pub(in crate::replica) kind: Kind,
     pub(in crate::replica) requester: Requester<W>,
     pub(in crate::replica) timeout: Duration,
-    deadline: Instant,
+    pub(in crate::replica) deadline: Instant,
 }
 
 /// The table of pending requests.
