@@ -18,6 +18,8 @@ use crate::waits::{Arrival, Waited};
 
 /// A shorter attempt under overload would most likely end in doubt.
 const LEAST_ATTEMPT: Duration = Duration::from_secs(1);
+/// Clients up to release 0.1.4 give their first two attempts at most 2 s and 4 s, and a few round trips.
+const MAX_EARLY_ATTEMPT: Duration = Duration::from_millis(4_500);
 
 /// A request. A watch has the ID of the request that started it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -104,8 +106,8 @@ impl ClientRequest {
         let left = Duration::from_nanos(session.deadline.0.saturating_sub(time.0));
         let beyond_attempt = left.saturating_sub(self.deadline.since(now));
 
-        // The margin is for the client's estimate of cluster time.
-        let is_last = beyond_attempt < attempt / 4 || left < LEAST_ATTEMPT.min(attempt);
+        // A client's estimate of cluster time runs ahead after an outage, so its deadline alone does not show more time.
+        let is_last = attempt > MAX_EARLY_ATTEMPT || beyond_attempt < attempt / 4 || left < LEAST_ATTEMPT.min(attempt);
         now.since(self.receipt.at) > attempt / 3 && !is_last
     }
 

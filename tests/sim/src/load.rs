@@ -233,7 +233,8 @@ impl Load<'_> {
 
     fn check_health(&mut self) {
         for node in 0..self.world.scenario.nodes {
-            if serving::have_all_failed(&self.world.crowd.ended, node, self.world.now) {
+            let committed_at = self.world.crowd.committed_at.get(&node).copied();
+            if serving::have_all_failed(&self.world.crowd.ended, node, committed_at, self.world.now) {
                 let hidden = || format!("n{} reports no trouble, and all its writes fail", node + 1);
                 self.world.require_property("Honest health", self.trouble_of(node).map(drop).ok_or_else(hidden));
                 self.world.coverage.count(Count::TroubleReported);

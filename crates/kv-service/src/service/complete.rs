@@ -108,7 +108,9 @@ impl ClientService {
         }
 
         // Its client gives up at `Overloaded`, but tries again after a timeout. The queue may only be a burst.
-        if failure == Failure::Overloaded && request.has_another_attempt(context.now, context.node.cluster_time()) {
+        let may_be_earlier_client =
+            failure == Failure::Overloaded && !self.users.callers.is_relayed(request.id.connection);
+        if may_be_earlier_client && request.has_another_attempt(context.now, context.node.cluster_time()) {
             return Err(RequestError { kind: RequestErrorKind::Timeout, ..request_error(failure) });
         }
 

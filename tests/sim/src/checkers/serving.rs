@@ -96,8 +96,12 @@ pub(crate) fn check_useful(writes: &[EndedWrite], period: &Range<Time>, least: u
     check_served(writes.iter().filter(|write| write.purpose != Purpose::Load), period)
 }
 
-/// Whether writes have ended at `node` in each second of a long time, and all have failed.
-pub(crate) fn have_all_failed(writes: &[EndedWrite], node: usize, now: Time) -> bool {
+/// Whether writes have ended at `node` in each second of a long time, and none has reached the store.
+pub(crate) fn have_all_failed(writes: &[EndedWrite], node: usize, committed_at: Option<Time>, now: Time) -> bool {
+    if committed_at.is_some_and(|at| now - at < UNNOTICED_FOR) {
+        return false;
+    }
+
     let recent = writes.iter().rev().take_while(|write| now - write.ended < UNNOTICED_FOR);
     let mut seconds = BTreeSet::new();
 

@@ -29,6 +29,8 @@ pub(crate) struct Crowd {
     last_number: u64,
     /// In the order of their ends.
     pub(crate) ended: Vec<EndedWrite>,
+    /// When each server has last passed on a reply of the store. Its client may fail all the same, if their clocks differ.
+    pub(crate) committed_at: BTreeMap<usize, Time>,
 }
 
 /// How a program reaches the cluster.
@@ -102,6 +104,9 @@ impl World {
     pub(super) fn crowd_receives(&mut self, frame: &Frame) {
         let response = Response::decode(&frame.header, &frame.payload).expect("a server's response decodes");
         let Some((mut write, _)) = self.crowd.waiting.remove(&response.id) else { return };
+        if response.body.is_ok() {
+            self.crowd.committed_at.insert(write.node, self.now);
+        }
 
         let library = &self.crowd.program(&write).library;
         let action = write.call.handle_response(library, response, frame.payload.clone(), self.crowd_clock());
