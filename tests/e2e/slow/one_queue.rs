@@ -1,7 +1,7 @@
 //! Writes of every client wait in the node's queue, and nowhere before it. A stalled disk keeps them there.
 
-use std::io::Write;
-use std::net::TcpStream;
+use std::io::{Read, Write};
+use std::net::{Shutdown, TcpStream};
 
 use etcd_api::*;
 use raftd_tests::Cluster;
@@ -77,7 +77,7 @@ async fn a_burst_beyond_the_memory_of_the_queue_is_served() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_waiting_write_is_dropped_when_its_client_leaves() {
+async fn a_waiting_write_is_dropped_when_its_client_leaves_but_not_at_a_half_close() {
     let mut cluster = Cluster::start_with(1, &PATIENT);
     let address = cluster.address(1);
     let client = connect(&address).await;
@@ -88,18 +88,22 @@ async fn a_waiting_write_is_dropped_when_its_client_leaves() {
     wait_for(&address, PENDING, 200);
 
     let value = "v".repeat(2_000);
-    let mut over_http = TcpStream::connect(&address).unwrap();
-    write!(over_http, "PUT /kv/left-http HTTP/1.1\r\nHost: {address}\r\nContent-Length: 2000\r\n\r\n{value}").unwrap();
+    let mut staying = TcpStream::connect(&address).unwrap();
+    write!(staying, "PUT /kv/half-closed HTTP/1.1\r\nHost: {address}\r\nContent-Length: 2000\r\n\r\n{value}").unwrap();
     let leaving = client.clone();
     let over_grpc = tokio::spawn(async move { put(&leaving, "left-grpc", value).await });
     wait_for(&address, PENDING, 202);
 
-    drop(over_http);
+    staying.shutdown(Shutdown::Write).unwrap();
     over_grpc.abort();
-    wait_for(&address, SHED, 2);
+    wait_for(&address, SHED, 1);
     drop(stalled);
+
+    let mut response = String::new();
+    block_in_place(|| staying.read_to_string(&mut response)).unwrap();
+    assert!(response.starts_with("HTTP/1.1 20"), "{response}");
 
     bulk.join_all().await;
     let keys: Vec<_> = range(&client, all_keys()).await.kvs.into_iter().map(|item| item.key).collect();
-    assert_eq!(keys, ["bulk", "ready"]);
+    assert_eq!(keys, ["bulk", "half-closed", "ready"]);
 }
