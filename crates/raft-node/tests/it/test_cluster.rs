@@ -144,8 +144,12 @@ fn sound_machines_pass_and_a_seed_repeats_its_run() {
     assert_eq!(first, typed(0..count));
     assert_ne!(first, typed(1..count + 1));
 
-    let coverage = testing::check(0..crate::share::share(4).into(), |_: &Host| List::default(), command).unwrap();
-    assert!(coverage.snapshots_installed > 0, "{coverage:?}");
+    let lists = |seeds| testing::check(seeds, |_: &Host| List::default(), command).unwrap();
+    let count = u64::from(crate::share::share(4));
+    // Not every run leaves a node so far behind that it needs a snapshot.
+    let further = (count..count + 8).map(|seed| seed..seed + 1);
+    let mut runs = std::iter::once(0..count).chain(further).map(lists);
+    assert!(runs.any(|coverage| coverage.snapshots_installed > 0));
 }
 
 #[test]
