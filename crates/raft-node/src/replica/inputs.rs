@@ -78,7 +78,7 @@ pub enum Request {
     ContinueCopy(CopyCursor),
 }
 
-/// Tells the clients of one server apart.
+/// Identifies a client of one server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ClientName {
     /// Its connection.

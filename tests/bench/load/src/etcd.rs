@@ -106,7 +106,7 @@ impl Target for Etcd {
     }
 
     async fn put_with_deadline(&self, key: Bytes, value: Bytes) -> Outcome {
-        // As gRPC's libraries do, it tells the server.
+        // As gRPC's libraries do, it notifies the server.
         let limit = format!("{}m", DEADLINE.as_millis());
         let node = self.first.clone().with_metadata("grpc-timeout", &limit).expect("it has only digits and a letter");
 

@@ -125,7 +125,7 @@ impl<const WAITAOF: bool> Target for Redis<WAITAOF> {
         Ok(if ttl.is_some() { Renewal::Renewed } else { Renewal::Expired })
     }
 
-    /// Only raftd has terms, and tells them in its own protocol.
+    /// Only raftd has terms, and reports them in its own protocol.
     async fn term(&self) -> Result<u64> {
         Raftd::connect(&self.endpoints).await?.term().await
     }
