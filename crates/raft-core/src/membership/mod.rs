@@ -60,6 +60,12 @@ impl Membership {
         self.index() <= commit && !current.is_empty() && !current.has(id, disk)
     }
 
+    /// Whether any of the configurations has `id` with `disk`.
+    pub(crate) fn has_ever_had(&self, id: NodeId, disk: DiskId) -> bool {
+        let mut all = core::iter::once(&self.initial).chain(&self.in_log);
+        all.any(|(_, configuration)| configuration.has(id, disk))
+    }
+
     /// The entry at `index`, with this configuration, was appended.
     pub(crate) fn append(&mut self, index: LogIndex, configuration: Configuration) {
         self.in_log.push((index, configuration));

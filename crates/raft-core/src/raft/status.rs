@@ -141,6 +141,13 @@ impl Raft {
         shared.removal_reported || (is_removed_member && self.leader().is_none())
     }
 
+    /// Whether any configuration in the snapshot or the log names this server with its disk.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_named_in_log(&self) -> bool {
+        self.shared.membership.has_ever_had(self.shared.id(), self.shared.config.disk)
+    }
+
     /// For a leader: the matchIndex of each follower.
     #[must_use]
     pub fn matched(&self) -> Vec<(NodeId, LogIndex)> {

@@ -123,6 +123,64 @@ fn removed_leader_answers_the_request_and_steps_down() {
     assert!(cluster.replica(leader).is_removed());
 }
 
+/// Three voters that take a snapshot once the log has grown by `bytes`, and n4, which asks them to join.
+fn with_joining_node(bytes: u64) -> Cluster {
+    let mut cluster = Cluster::stopped(3, 5);
+    cluster.config.snapshot_threshold_bytes = bytes;
+    cluster.add_joining_node(n(4), &[n(1), n(2), n(3)]);
+    cluster.start_all();
+    cluster.run_for(Duration::from_secs(2));
+    cluster
+}
+
+#[test]
+fn node_that_was_added_and_removed_knows_it_after_a_restart() {
+    let mut cluster = with_joining_node(20_000);
+    let leader = cluster.current_leader().unwrap();
+    let added = cluster.add(n(4), true);
+    cluster.wait_for_members(added);
+
+    // Enough for the snapshot of a quiet node, which would hold no trace of its membership.
+    cluster.write(15);
+    let removed = cluster.change(leader, MemberRequest::Remove { id: n(4) });
+    cluster.wait_for_members(removed);
+    cluster.run_for(Duration::from_secs(10));
+    assert!(cluster.replica(leader).status().snapshot.is_some());
+
+    cluster.crash(n(4));
+    cluster.start(n(4));
+    assert!(!cluster.replica(n(4)).is_removed(), "it may have been added again meanwhile");
+    assert!(cluster.run_until(|cluster| cluster.replica(n(4)).is_removed()), "{}", cluster.logged(n(4)));
+}
+
+#[test]
+fn node_whose_addition_is_lost_with_the_leader_is_not_removed() {
+    let mut cluster = with_joining_node(300);
+    let leader = cluster.current_leader().unwrap();
+    cluster.write(20);
+    cluster.run_for(Duration::from_secs(1));
+
+    // n4 gets the leader's snapshot, and nobody gets the entry that adds it.
+    cluster.cut.extend([1, 2, 3].map(|follower| (leader, n(follower))));
+    cluster.add(n(4), false);
+    assert!(cluster.step_until(|cluster| !cluster.configuration(n(4)).is_empty()));
+    cluster.isolate(leader);
+    cluster.crash(leader);
+    cluster.wait_for_other_leader(leader);
+    assert!(cluster.configuration(n(4)).member(n(4)).is_none(), "{}", cluster.logged(n(4)));
+
+    cluster.crash(n(4));
+    cluster.server(n(4)).events.clear();
+    cluster.start(n(4));
+    cluster.run_for(Duration::from_secs(5));
+    assert!(cluster.logged(n(4)).contains("add it with `MemberRequest::Add`"), "{}", cluster.logged(n(4)));
+    assert!(!cluster.replica(n(4)).is_removed(), "{}", cluster.logged(n(4)));
+
+    let added = cluster.add(n(4), false);
+    cluster.wait_for_members(added);
+    cluster.wait_until_caught_up(n(4));
+}
+
 #[test]
 fn member_with_a_wiped_disk_rejoins_as_a_learner_then_votes() {
     for wiped in [1, 2, 3].map(n) {

@@ -35,8 +35,6 @@ pub(super) struct Joining {
     /// Whether this process has seen a configuration that names its disk. A disk that catches up passes through
     /// configurations from before its time, which say nothing about it.
     has_been_member: bool,
-    /// Whether this process has begun without any configuration, so that its disk was no member before.
-    is_new: bool,
     /// The place that was logged last.
     logged_state: MemberState,
 }
@@ -79,7 +77,9 @@ impl Joining {
             _ if !raft.is_removed() => MemberState::Configured,
             (None, _) if self.has_been_member => MemberState::Removed,
             // It may be about to be added, and the list of any server but the leader may be outdated.
-            (None, IdStatus::Free) if self.is_new || self.rejection.is_none() => MemberState::Unclear,
+            (None, IdStatus::Free) if self.rejection.is_none() => MemberState::Unclear,
+            // The entry that was to add it may have been lost with its leader. Only a member can be removed.
+            (None, IdStatus::Free) if !raft.is_named_in_log() => MemberState::Unclear,
             (_, IdStatus::Free) => MemberState::Removed,
             (_, IdStatus::Unknown | IdStatus::Taken(_)) => MemberState::Unclear,
         }
@@ -123,7 +123,6 @@ impl Membership {
             let names_disk = |configuration: &Configuration| configuration.has(raft.id(), raft.disk());
             self.joining.has_been_member = names_disk(initial) || names_disk(raft.configuration());
         }
-        self.joining.is_new |= shared.configuration().is_none_or(Configuration::is_empty);
 
         let state = self.joining.state(shared);
         if state == std::mem::replace(&mut self.joining.logged_state, state) {

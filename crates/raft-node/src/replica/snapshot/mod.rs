@@ -199,8 +199,10 @@ impl<M: StateMachine> Snapshots<M> {
             && self.applied_bytes > 0
             && shared.now >= self.quiet_since.0.after(QUIET_AFTER);
         let is_required = self.required.is_some_and(|index| index <= shared.applied);
-        // Even a server that stops needs a snapshot to replace its lost files.
-        let is_due = (has_applied_more(shared) && (has_grown || is_quiet) && !shared.is_stopping) || is_required;
+        // The log of a removed server is its only record of having been a member.
+        let is_leaving = || shared.is_stopping || shared.raft().is_some_and(Raft::is_removed);
+        // Even a server that leaves needs a snapshot to replace its lost files.
+        let is_due = (has_applied_more(shared) && (has_grown || is_quiet) && !is_leaving()) || is_required;
         let can_take = shared.formed.is_some() && shared.is_state_usable();
         is_due && can_take && !shared.is_between_slices && shared.now >= self.retry_at
     }
