@@ -174,16 +174,26 @@ fn a_rolled_back_node_does_not_count_until_it_has_rejoined() {
 #[test]
 fn after_a_majority_was_rolled_back_both_histories_are_kept_and_reported() {
     let mut cluster = Cluster::start(3);
-    cluster.common_hash();
     let images = [2, 3].map(|id| (id, cluster.folder().join(format!("image-{id}"))));
-    for (id, image) in &images {
-        while_paused(cluster.node(*id), |data| copy_files(data, image));
-    }
 
-    for _ in 0..10 {
-        done(&cluster.ctl_of(1), "set order written-today");
-    }
-    cluster.common_hash();
+    // After an election here, both histories could use the same term, and no node could tell them apart.
+    let term = |cluster: &Cluster| done(&cluster.ctl(), "status")["term"].clone();
+    let write_after_images = || {
+        let before = term(&cluster);
+        cluster.common_hash();
+        for (id, image) in &images {
+            let _ = fs::remove_dir_all(image);
+            while_paused(cluster.node(*id), |data| copy_files(data, image));
+        }
+
+        for _ in 0..10 {
+            done(&cluster.ctl_of(1), "set order written-today");
+        }
+        cluster.common_hash();
+        (before, term(&cluster))
+    };
+    until(write_after_images, |(before, after)| before == after);
+
     assert!(cluster.node(1).terminate().success());
     for (id, _) in &images {
         cluster.node(*id).kill();
