@@ -217,6 +217,26 @@ fn after_a_majority_was_rolled_back_both_histories_are_kept_and_reported() {
 }
 
 #[test]
+fn the_copy_of_a_sole_voter_takes_no_writes() {
+    let mut cluster = Cluster::start(1);
+    cluster.add_joining_node(2).start();
+    done(&cluster.ctl_of(1), &format!("member add {}", cluster.member(2)));
+    cluster.common_hash();
+
+    let mut copy = Cluster::new(2, &[]);
+    for id in [2, 1] {
+        while_paused(cluster.node(id), |data| copy_files(data, copy.node(id).data()));
+        copy.node(id).start();
+    }
+    copy.node(1).wait_for_log("belongs to a copy of a running cluster");
+    copy.node(1).wait_for_log("→ leader");
+
+    let refused = copy.ctl_of(1).with("--timeout", "1s").run(&["set", "order", "1"]);
+    assert_eq!(refused.code, 4, "{refused:?}");
+    done(&cluster.ctl_of(1), "set order 1");
+}
+
+#[test]
 fn a_copy_of_a_running_cluster_takes_no_part() {
     let mut cluster = Cluster::start(3);
     cluster.common_hash();

@@ -195,8 +195,9 @@ impl<M: StateMachine, W> Replica<M, W> {
         deadline: Instant,
     ) -> Option<RequestId> {
         // A silent server may still take itself for the leader. Its own state stays readable, as it may be the only copy.
+        let is_silent = self.disk_promises.is_silent() || self.membership.is_in_copied_cluster();
         let is_rescue = matches!(kind, Kind::Read | Kind::StateCopy);
-        if self.is_contested() || (self.disk_promises.is_silent() && !is_rescue) {
+        if self.is_contested() || (is_silent && !is_rescue) {
             self.reply(requester, Answer::Failed(Failure::NoLeader));
             return None;
         }
