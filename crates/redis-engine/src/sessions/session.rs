@@ -44,6 +44,8 @@ pub struct Session {
     /// As in a [`Ticket`].
     heard: Point,
     doubt: Option<Point>,
+    /// The end of the input that is in doubt.
+    doubted_bytes: u64,
     repetitions: u8,
 
     /// Whether the present executor has sent a checkpoint, and so has settled what earlier ones left open.
@@ -64,6 +66,7 @@ impl Session {
             budget,
             heard: Point::default(),
             doubt: None,
+            doubted_bytes: 0,
             repetitions: 0,
             is_confirmed: false,
             is_incomplete: false,
@@ -139,10 +142,15 @@ impl Session {
 
         if std::mem::take(&mut self.is_confirmed) {
             self.heard = settled;
-            self.doubt = None;
+
+            // An executor that hands over takes sessions without running their requests, and only a run settles a message.
+            if self.saved.answered_bytes >= self.doubted_bytes || self.saved.blocked.is_some() {
+                self.doubt = None;
+            }
         }
         if !is_clean && self.received_bytes > self.saved.answered_bytes {
             self.doubt.get_or_insert(settled);
+            self.doubted_bytes = self.received_bytes;
             self.repetitions += u8::from(self.saved.blocked.is_none());
         }
 

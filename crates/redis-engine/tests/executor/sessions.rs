@@ -370,6 +370,19 @@ fn no_subscriber_gets_a_message_twice() {
 }
 
 #[test]
+fn a_message_stays_in_doubt_through_an_executor_that_hands_over() {
+    let mut rig = subscribed();
+    rig.ask_in_vain(1, "PUBLISH news 2");
+    assert_eq!(rig.read(0), "*3 message news 2");
+
+    rig.executor.step(Event::HandoverPlanned { leaving_gateway: None });
+    assert_eq!(rig.resume(1), "");
+    rig.hand_over();
+
+    assert_eq!([rig.resume(0), rig.resume(1), rig.read(0)], ["", "closed", ""]);
+}
+
+#[test]
 fn below_the_feature_level_connections_end_with_their_epoch() {
     let mut rig = Rig::with_connections(2);
     rig.state.set_feature_level(6);
