@@ -27,6 +27,8 @@ pub(crate) struct Crowd {
     /// The writes in progress, by the number of their current request or pause.
     waiting: BTreeMap<u64, (Write, Wait)>,
     last_number: u64,
+    /// The server of each request without a response, also if its client no longer waits.
+    asked: BTreeMap<u64, usize>,
     /// In the order of their ends.
     pub(crate) ended: Vec<EndedWrite>,
     /// When each server has last passed on a reply of the store. Its client may fail all the same, if their clocks differ.
@@ -103,11 +105,13 @@ impl World {
 
     pub(super) fn crowd_receives(&mut self, frame: &Frame) {
         let response = Response::decode(&frame.header, &frame.payload).expect("a server's response decodes");
-        let Some((mut write, _)) = self.crowd.waiting.remove(&response.id) else { return };
-        if response.body.is_ok() {
-            self.crowd.committed_at.insert(write.node, self.now);
+        if let Some(node) = self.crowd.asked.remove(&response.id)
+            && response.body.is_ok()
+        {
+            self.crowd.committed_at.insert(node, self.now);
         }
 
+        let Some((mut write, _)) = self.crowd.waiting.remove(&response.id) else { return };
         let library = &self.crowd.program(&write).library;
         let action = write.call.handle_response(library, response, frame.payload.clone(), self.crowd_clock());
         self.drive_write(write, action);
@@ -168,6 +172,8 @@ impl World {
         write.id = envelope::open(&payload).ok().map(|(session, _)| (session.client, session.sequence));
 
         let id = self.begin_wait_of_write(write, Wait::Response, until);
+        self.crowd.asked.insert(id, node);
+
         let timeout_ms = u32::try_from((until - self.crowd_clock()).as_millis()).unwrap_or(u32::MAX);
         let frame = Frame::new(FrameKind::Request, &Request { id, timeout_ms, body }, payload);
 
