@@ -53,6 +53,12 @@ pub trait Disk {
         512
     }
 
+    /// Returns how much space is free, if the disk knows.
+    #[doc(hidden)]
+    fn available_bytes(&self) -> Option<u64> {
+        None
+    }
+
     /// Returns what shows a change of a file without reading it, if the disk has that.
     #[doc(hidden)]
     fn stamp(&self, _name: &str) -> Option<FileStamp> {
@@ -119,6 +125,10 @@ impl<D: Disk> Disk for &mut D {
         D::block_bytes(self)
     }
 
+    fn available_bytes(&self) -> Option<u64> {
+        D::available_bytes(self)
+    }
+
     fn stamp(&self, name: &str) -> Option<FileStamp> {
         D::stamp(self, name)
     }
@@ -153,6 +163,12 @@ pub trait DiskFile {
 
     /// Makes later writes bypass the page cache, if the system can. They still need a sync to be durable.
     fn bypass_cache(&mut self) {}
+
+    /// Whether the file has a second name, perhaps in another directory.
+    #[doc(hidden)]
+    fn is_shared(&self) -> bool {
+        false
+    }
 
     /// Writes all of `bytes` at `offset`. The file grows as needed.
     ///

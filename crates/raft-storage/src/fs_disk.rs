@@ -221,6 +221,11 @@ impl Disk for FsDisk {
         sync_directory(&self.opened.read().unwrap_or_else(PoisonError::into_inner).handle)
     }
 
+    fn available_bytes(&self) -> Option<u64> {
+        let volume = rustix::fs::statvfs(&self.directory).ok()?;
+        Some(volume.f_bavail.saturating_mul(volume.f_frsize))
+    }
+
     fn stamp(&self, name: &str) -> Option<FileStamp> {
         let metadata = fs::metadata(self.path(name)).ok()?;
         Some(FileStamp { inode: metadata.ino(), size_bytes: metadata.len(), modified: metadata.modified().ok()? })
@@ -311,6 +316,10 @@ impl DiskFile for FsFile {
 
     fn bypass_cache(&mut self) {
         self.direct = DirectWriter::new(&self.file).ok();
+    }
+
+    fn is_shared(&self) -> bool {
+        self.file.metadata().is_ok_and(|metadata| metadata.nlink() > 1)
     }
 
     fn write_at(&mut self, offset: u64, bytes: &[u8]) -> io::Result<()> {

@@ -22,9 +22,9 @@
 //!   up to where entries may be missing ([`raft_core::HardState::floor`]).
 //!
 //! A checksum alone cannot tell them apart. Three rules together can:
-//! 1. Segments are *filled ahead* with a pattern derived from the segment's secret random ID. The filler is synced
-//!    before a batch may overwrite it. A sector that an interrupted write did not reach still holds its filler, so an
-//!    invalid batch without a whole sector of filler was not torn: it is corrupt.
+//! 1. A batch only overwrites durable *filler*, which no client can imitate: a pattern derived from the segment's secret random
+//!    ID, or the tagged sectors of a compacted segment. A sector that an interrupted write did not reach still holds its filler,
+//!    so an invalid batch without a whole sector of filler was not torn: it is corrupt.
 //! 2. Batch k+1 is written only after the `fdatasync` of batch k has returned. So anything after batch k proves that k
 //!    was durable, and only the last batch can be torn. [`Storage::mark_idle`] appends an empty batch when there is
 //!    time, which proves the last one.
@@ -114,6 +114,8 @@ pub use log::fragment::LogFragment;
 pub use log::lookup::LogReader;
 pub use log::recovery::TornTail;
 pub use log::scrub::{ScrubOutcome, Scrubber};
+#[doc(hidden)]
+pub use log::spares::Remover;
 #[doc(hidden)]
 pub use log::stream::LogStream;
 pub use log::writer::MIN_SEGMENT_BYTES;

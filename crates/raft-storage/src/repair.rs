@@ -22,10 +22,11 @@ use crate::error::{Corruption, OpenError, WriteError, cannot_write, corrupt};
 use crate::formation::{self, Formation};
 use crate::hard_state::{self, HardStateFile, Slot};
 use crate::identity::Identity;
-use crate::log::active_segment::{NewSegment, create_segment, temporary_name};
+use crate::log::active_segment::{NewSegment, create_segment};
 use crate::log::fragment::Fragment;
 use crate::log::salvage::{MAX_POSSIBLE_INDEX, SalvagedLog};
-use crate::log::segment::{LogEnd, SegmentHeader, Unit};
+use crate::log::segment::{LogEnd, SegmentHeader, Unit, temporary_name};
+use crate::log::spares;
 use crate::options::Options;
 use crate::small_file::{remove_if_no_room, sync_names};
 use crate::snapshot::{self, DAMAGED_SUFFIX, Snapshots};
@@ -85,8 +86,9 @@ pub fn discard_snapshot<D: Disk>(mut disk: D, mut options: Options, snapshot: Lo
 fn repair<D: Disk>(disk: &mut D, options: &mut Options, bad_snapshot: Option<LogPosition>) -> Result<(), OpenError> {
     // Nothing is changed if the cluster is unknown, as the server could not rejoin it.
     let formation = formation::read_of_node(disk, options.node)?;
-    // On a full disk the new segment may need its space.
+    // On a full disk the new segment may need their space.
     ballast::remove(disk)?;
+    spares::remove_before(disk, u64::MAX)?;
     let salvaged = SalvagedLog::read(disk, .., Some(0))?;
     let slot = match hard_state::read(disk) {
         Ok(slot) => slot,
@@ -131,7 +133,7 @@ fn repair_log<D: Disk>(
     let start = LogEnd { batch: salvaged.last_batch, chain: 0, last_index: covered.index };
     let number = last_there.max(last_segment) + 2;
     let (segment_id, unit) = ((options.random)(), Unit::on(disk, slot.feature_level));
-    let header = SegmentHeader { identity, segment_id, unit, number, start };
+    let header = SegmentHeader { identity, segment_id, unit, has_tags: false, number, start };
     let positions = kept.into_iter().flat_map(|fragment| fragment.positions_after(covered.index));
     match copy_entries(disk, header, options.segment_size_bytes, positions) {
         Err(OpenError::Write(error)) => Ok(remove_if_no_room(disk, &temporary_name(number), Err(error))?),
@@ -182,7 +184,8 @@ fn reinitialise<D: Disk>(
     let snapshots: Vec<String> = names.into_iter().filter(|name| snapshot::is_snapshot(name)).collect();
     let number = salvaged.last_segment + 2;
     let start = LogEnd { batch: salvaged.last_batch, ..LogEnd::default() };
-    let header = SegmentHeader { identity, segment_id: (options.random)(), unit: Unit::Sector, number, start };
+    let segment_id = (options.random)();
+    let header = SegmentHeader { identity, segment_id, unit: Unit::Sector, has_tags: false, number, start };
     create_segment(disk, header, options.segment_size_bytes, &[])?;
     label_as_damaged(disk, &snapshots)?;
     formation::write(disk, identity, &Formation { cluster, configuration: Configuration::default(), formed: true })?;

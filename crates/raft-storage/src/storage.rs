@@ -19,6 +19,7 @@ use crate::identity::Identity;
 use crate::log::recovery::TornTail;
 use crate::log::salvage::SalvagedLog;
 use crate::log::segment;
+use crate::log::spares::{self, Remover};
 use crate::log::writer::{LogWriter, WriterContext};
 use crate::marks::Mark;
 use crate::notices::Notices;
@@ -77,6 +78,7 @@ pub struct Storage<D: Disk> {
     /// What the file `committed` says.
     recorded_commit: LogPosition,
     is_always_aligned: bool,
+    tags_level: Option<u32>,
     /// After a failed write the on-disk state is unknown, so every later call fails (F1).
     has_failed: bool,
 }
@@ -190,6 +192,7 @@ impl<D: Disk> Storage<D> {
             notices,
             recorded_commit,
             is_always_aligned: false,
+            tags_level: None,
             has_failed: false,
         };
         if is_log_void {
@@ -203,6 +206,19 @@ impl<D: Disk> Storage<D> {
     /// earlier one. Without this call that begins at feature level 1, because version 0.1.0 cannot read such a log.
     pub const fn align_batches(&mut self) {
         self.is_always_aligned = true;
+    }
+
+    /// Reuses the files of compacted segments once the directory has this feature level. Versions up to 0.1.5 cannot read such a
+    /// log. Files that wait too long are removed by [`Storage::check_files`].
+    #[doc(hidden)]
+    pub const fn reuse_segments_from(&mut self, feature_level: u32) {
+        self.tags_level = Some(feature_level);
+    }
+
+    /// Leaves the removal of compacted segments to `remover`, except on a full disk.
+    #[doc(hidden)]
+    pub fn remove_segments_with(&mut self, remover: Remover) {
+        self.log.spares.remover = Some(remover);
     }
 
     /// Returns the identity of the directory.
@@ -257,9 +273,17 @@ impl<D: Disk> Storage<D> {
     /// [`WriteError`], but never for a lack of space. The process must stop.
     pub fn recreate_ballast(&mut self) -> Result<bool, WriteError> {
         if !self.ballast.is_there() {
-            self.guarded(|storage| storage.ballast.make(&mut storage.disk))?;
+            self.guarded(Self::make_ballast)?;
         }
         Ok(self.ballast.is_there())
+    }
+
+    fn make_ballast(&mut self) -> Result<(), WriteError> {
+        self.ballast.make(&mut self.disk)?;
+        if !self.ballast.is_there() && self.log.remove_retired(&mut self.disk)? {
+            self.ballast.make(&mut self.disk)?;
+        }
+        Ok(())
     }
 
     /// Replaces the formation; durable on return.
@@ -402,7 +426,13 @@ impl<D: Disk> Storage<D> {
         self.expected.require_snapshot(through);
         self.guarded(|storage| {
             storage.log.compact(through);
-            storage.log.remove_compacted(&mut storage.disk, kept_bytes)
+            storage.log.retire_compacted(&mut storage.disk, kept_bytes)?;
+
+            if storage.has_space() {
+                storage.log.remove_waste(&mut storage.disk)
+            } else {
+                storage.log.remove_retired(&mut storage.disk).map(drop)
+            }
         })
     }
 
@@ -428,7 +458,7 @@ impl<D: Disk> Storage<D> {
     }
 
     fn log_and_context(&mut self) -> (&mut LogWriter<D::File>, WriterContext<'_, D>) {
-        let Self { disk, random, hard_state, log, is_always_aligned, ballast, .. } = self;
+        let Self { disk, random, hard_state, log, is_always_aligned, tags_level, ballast, .. } = self;
         (
             log,
             WriterContext {
@@ -436,28 +466,43 @@ impl<D: Disk> Storage<D> {
                 random,
                 hard_state,
                 is_always_aligned: *is_always_aligned,
+                tags_level: *tags_level,
                 has_ballast: ballast.is_there(),
             },
         )
     }
 
-    /// Makes a change that may need more disk space. If there is none, frees the compacted segments, then the ballast, and tries again.
+    /// Makes a change that may need more disk space. If there is none, frees some and tries again.
     fn growing(&mut self, mut change: impl FnMut(&mut Self) -> Result<(), WriteError>) -> Result<(), WriteError> {
         self.guarded(|storage| {
             loop {
                 match change(storage) {
-                    Err(WriteError::NoSpace { .. }) if storage.log.has_compacted() => {
-                        storage.log.remove_compacted(&mut storage.disk, 0)?;
-                    }
-                    Err(WriteError::NoSpace { .. }) if storage.ballast.is_there() => {
-                        storage.ballast.release(&mut storage.disk)?;
-                    }
+                    Err(WriteError::NoSpace { .. }) if storage.free_space()? => {}
                     // The new file was deleted before it had its name, so nothing has changed.
                     Err(WriteError::Io { action: "rename", source, .. }) if source.kind() == ErrorKind::NotFound => {}
                     outcome => return outcome,
                 }
             }
         })
+    }
+
+    /// Frees what is missed least: spares, else the compacted segments that are kept, else the ballast. Returns whether there was any.
+    fn free_space(&mut self) -> Result<bool, WriteError> {
+        if self.log.remove_retired(&mut self.disk)? {
+            return Ok(true);
+        }
+
+        if self.log.has_compacted() {
+            self.log.retire_compacted(&mut self.disk, 0)?;
+            self.log.remove_retired(&mut self.disk)?;
+            return Ok(true);
+        }
+
+        let has_ballast = self.ballast.is_there();
+        if has_ballast {
+            self.ballast.release(&mut self.disk)?;
+        }
+        Ok(has_ballast)
     }
 
     /// Makes a change, unless an earlier one has failed.
@@ -511,7 +556,10 @@ fn remove_left_over_files<D: Disk>(
     first_segment: u64,
     keeps_salvaged: bool,
 ) -> Result<(), WriteError> {
-    for name in names {
+    // Compacted segments may be many and large, so they are removed once the server runs.
+    let is_retired = |name: &&String| spares::retired_number(name, first_segment).is_some();
+
+    for name in names.iter().filter(|name| !is_retired(name)) {
         let stem = name.strip_suffix(TEMPORARY_SUFFIX);
         let is_unfinished = stem.is_some_and(|stem| {
             stem == identity_file::FILE.name

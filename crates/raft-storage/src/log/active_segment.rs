@@ -4,11 +4,12 @@ use raft_core::Entry;
 
 use super::batch::{BatchBuilder, MAX_BATCH_BYTES};
 use super::recovery::LastSegment;
-use super::segment::{self, LogEnd, SegmentHeader};
+use super::segment::{self, LogEnd, SegmentHeader, temporary_name};
+use super::spares::Spare;
 use crate::SECTOR;
 use crate::disk::{Disk, DiskFile};
 use crate::error::{OpenError, WriteError, cannot_make_room, cannot_open, cannot_write, corrupt};
-use crate::small_file::{TEMPORARY_SUFFIX, give_name, remove_if_no_room, sync_names};
+use crate::small_file::{give_name, remove_if_no_room, sync_names};
 
 /// For how many batches of its own size a batch fills the segment. It waits for that filler, so more would lengthen the
 /// slowest writes. Each step costs a sync, so fewer would lower the rate.
@@ -27,7 +28,7 @@ pub(crate) struct ActiveSegment<F> {
     /// Where the next batch begins.
     pub(super) end: u64,
     /// Where the durable filler after `end` ends.
-    filled_to: u64,
+    pub(super) filled_to: u64,
     /// For a step of filler. Writes wait for that step, and would wait as long again for new memory.
     buffer: Vec<u8>,
 }
@@ -42,7 +43,8 @@ impl<F: DiskFile> ActiveSegment<F> {
         let file = disk.open(&name).map_err(cannot_open("open", path.clone()))?;
         let mut file = file.ok_or_else(|| corrupt(path.clone(), 0, "the segment is missing"))?;
         file.bypass_cache();
-        let filled_to = last.header.unit.up(last.file_bytes);
+        // A reused file may be much longer. What lies beyond any torn batch is filled again when it is needed.
+        let filled_to = last.header.unit.up(last.file_bytes).min(last.end + last.header.reach());
         let mut segment = Self { file, path, header: last.header, end: last.end, filled_to, buffer: Vec::new() };
         let batch_at = last.end - last.last_batch.len() as u64;
         segment.file.write_at(batch_at, &last.last_batch).map_err(cannot_write("write", segment.path.clone()))?;
@@ -52,16 +54,21 @@ impl<F: DiskFile> ActiveSegment<F> {
 
     /// How many bytes a batch needs, including the filler that must follow it.
     pub(super) fn needed_for(&self, batch: &BatchBuilder) -> u64 {
-        let unit = self.header.unit;
-        unit.up(batch.size_bytes() as u64) + unit.bytes()
+        self.header.space_for(batch.size_bytes() as u64) + self.header.unit.bytes()
     }
 
-    /// Completes a batch at the end of the segment. Returns its bytes, padded with the filler that is on disk already,
+    /// Completes a batch at the end of the segment. Returns its bytes, padded with filler,
     /// and the running checksum after it.
     pub(super) fn seal<'b>(&self, batch: &'b mut BatchBuilder, number: u64, chain: u32) -> (&'b [u8], u32) {
+        // A log usually ends with an empty batch, and nothing has checked the old sector of a reused file that follows it.
+        let renewed_bytes = if self.header.has_tags && batch.is_empty() { self.header.unit.bytes() } else { 0 };
+
         let (bytes, chain) = batch.seal(self.header.segment_id, self.end, number, chain);
+        let sectors = self.header.sectors();
+        sectors.store(bytes, self.end);
+
         let batch_end = self.end + bytes.len() as u64;
-        self.header.filler().append_to(bytes, batch_end, self.header.unit.up(batch_end));
+        sectors.append_filler(bytes, batch_end, self.header.unit.up(batch_end) + renewed_bytes);
         (bytes, chain)
     }
 
@@ -112,7 +119,7 @@ impl<F: DiskFile> ActiveSegment<F> {
         while at < to {
             let step_end = to.min(at + MAX_STEP_BYTES);
             self.buffer.clear();
-            self.header.filler().append_to(&mut self.buffer, at, step_end);
+            self.header.sectors().append_filler(&mut self.buffer, at, step_end);
             self.file.write_at(at, &self.buffer).map_err(cannot_make_room("write", self.path.clone()))?;
             at = step_end;
         }
@@ -136,8 +143,31 @@ pub(crate) fn create_segment<D: Disk>(
     remove_if_no_room(disk, &temporary_name(header.number), made)
 }
 
-pub(crate) fn temporary_name(number: u64) -> String {
-    format!("{}{TEMPORARY_SUFFIX}", segment::file_name(number))
+/// Creates a segment in the `file` of a spare, whose sectors are its filler. Its `header` must have the key of that file.
+pub(super) fn reuse_file<D: Disk>(
+    disk: &mut D,
+    header: SegmentHeader,
+    spare: &Spare,
+    mut file: D::File,
+) -> Result<(ActiveSegment<D::File>, LogEnd), WriteError> {
+    let temporary = temporary_name(spare.header.number);
+    let path = disk.describe(&temporary);
+    file.write_at(0, &header.encode()).map_err(cannot_make_room("write", path.clone()))?;
+    file.sync_data().map_err(cannot_make_room("sync", path))?;
+    file.bypass_cache();
+
+    let path = put_in_place(disk, &temporary, header.number)?;
+    let end = header.unit.first_batch_at();
+    let segment = ActiveSegment { file, path, header, end, filled_to: spare.filled_to, buffer: Vec::new() };
+    Ok((segment, header.first_end()))
+}
+
+/// Gives a synced file the name of segment `number`, durably. Returns its path.
+fn put_in_place<D: Disk>(disk: &mut D, temporary: &str, number: u64) -> Result<String, WriteError> {
+    let name = segment::file_name(number);
+    give_name(disk, temporary, &name)?;
+    sync_names(disk)?;
+    Ok(disk.describe(&name))
 }
 
 /// A segment that still has its temporary name, and takes its first entries.
@@ -166,7 +196,7 @@ impl<F: DiskFile> NewSegment<F> {
 
         let mut batch = BatchBuilder::default();
         batch.begin(header.start.last_index);
-        Ok(Self { segment, segment_bytes, end: LogEnd { chain: header.first_chain(), ..header.start }, batch })
+        Ok(Self { segment, segment_bytes, end: header.first_end(), batch })
     }
 
     pub(crate) fn push(&mut self, entry: &Entry) -> Result<(), WriteError> {
@@ -196,10 +226,7 @@ impl<F: DiskFile> NewSegment<F> {
             self.segment.file.sync_data().map_err(cannot_make_room("sync", self.segment.path.clone()))?;
         }
         let number = self.segment.header.number;
-        let name = segment::file_name(number);
-        give_name(disk, &temporary_name(number), &name)?;
-        sync_names(disk)?;
-        self.segment.path = disk.describe(&name);
+        self.segment.path = put_in_place(disk, &temporary_name(number), number)?;
         Ok((self.segment, self.end))
     }
 }

@@ -1,7 +1,7 @@
 //! The unit of durability (rule 4): a batch of entries, written at once and followed by one `fdatasync`.
 //!
 //! Its header says where the entries belong, as in an AppendEntries (§5.3). All are of the same term, so a record holds
-//! only what differs. A batch begins on a sector boundary. After its last record, the sector keeps its filler.
+//! only what differs. A batch begins on a sector boundary. Filler follows its last record.
 //! ```text
 //! offset  bytes  field of the batch header
 //!      0     16  segment ID
@@ -151,6 +151,12 @@ impl BatchHeader {
     /// The size of header and records in bytes.
     pub(crate) fn size_bytes(&self) -> u64 {
         (BATCH_HEADER_BYTES as u64) + u64::from(self.records_bytes)
+    }
+
+    /// Returns its records, as far as `batch` has them. That begins with this header, and has no tags.
+    pub(super) fn records_in<'a>(&self, batch: &'a [u8]) -> &'a [u8] {
+        let records = batch.get(BATCH_HEADER_BYTES..).unwrap_or_default();
+        records.get(..self.records_bytes as usize).unwrap_or(records)
     }
 
     /// Returns the entry of a record, given the record's number in the batch; `None` if it is invalid.

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use raft_core::{Entry, LogIndex, LogPosition};
 
-use super::batch::{BATCH_HEADER_BYTES, BatchHeader, MAX_BATCH_BYTES, Records};
+use super::batch::{BatchHeader, MAX_BATCH_BYTES, Records};
 use super::reader::read_header;
 use super::recovery::find_segments;
 use super::segment::{self, SegmentHeader};
@@ -82,7 +82,8 @@ impl<D: Disk> LogReader<D> {
         for (&number, known) in self.segments.range_mut(first_number..) {
             let Some(mut window) = open(&mut self.disk, number, self.distrusts_cache)? else { continue };
             let at = if number == first_number { first_at } else { known.header.unit.first_batch_at() };
-            known.scan(&mut window, at, wanted)?;
+            let scanned = known.scan(&mut window, at, wanted);
+            unless_gone(&mut self.disk, number, scanned)?;
             if wanted.is_complete() {
                 break;
             }
@@ -99,7 +100,8 @@ impl<D: Disk> LogReader<D> {
             if !self.segments.contains_key(&number)
                 && let Some(mut window) = open(&mut self.disk, number, self.distrusts_cache)?
             {
-                let header = read_header(&mut window, number, self.identity, None)?;
+                let header = read_header(&mut window, number, self.identity, None);
+                let Some(header) = unless_gone(&mut self.disk, number, header)? else { continue };
                 let marks = vec![(header.unit.first_batch_at(), header.start.last_index)];
                 self.segments.insert(number, KnownSegment { header, marks });
             }
@@ -117,10 +119,19 @@ fn open<D: Disk>(disk: &mut D, number: u64, distrusts_cache: bool) -> Result<Opt
     file.map(|file| Window::new(file, path)).transpose()
 }
 
+/// Ignores an error in a segment that was compacted while it was read.
+fn unless_gone<D: Disk, T>(disk: &mut D, number: u64, read: Result<T, OpenError>) -> Result<Option<T>, OpenError> {
+    match read {
+        Err(_) if segment::is_gone(disk, number) => Ok(None),
+        read => read.map(Some),
+    }
+}
+
 impl KnownSegment {
     /// Takes the wanted entries from the batches from `at` on.
     fn scan<F: DiskFile>(&mut self, window: &mut Window<F>, mut at: u64, wanted: &mut Wanted) -> Result<(), OpenError> {
         let (segment, path) = (self.header, window.path.clone());
+        let sectors = segment.sectors();
         while !wanted.is_complete()
             && let Some(sector) = window.sector(at)?
         {
@@ -128,18 +139,21 @@ impl KnownSegment {
             let Some((batch, seed)) =
                 BatchHeader::decode(sector, segment.segment_id).filter(|(batch, _)| is_valid(batch))
             else {
-                let is_end = segment.filler().is_filler(at, sector);
+                let is_end = sectors.is_filler(at, sector);
                 return if is_end { Ok(()) } else { Err(corrupt(path, at, "expected a batch or filler")) };
             };
             if self.marks.last().is_none_or(|(marked, _)| at >= marked + MARK_INTERVAL_BYTES) {
                 self.marks.push((at, batch.start.after));
             }
             if wanted.begins_in(&batch) {
-                let records = window.slice(at + BATCH_HEADER_BYTES as u64, batch.records_bytes.into())?;
-                let read = Records::new(&batch, seed, records.unwrap_or_default()).read_all();
-                wanted.take(read.map_err(|bad| corrupt(path.clone(), at + bad.in_batch(), bad.what))?.0);
+                let stored = window.slice(at, sectors.stored_bytes(batch.size_bytes()))?;
+                let loaded = sectors.load(stored.unwrap_or_default());
+                let read = Records::new(&batch, seed, batch.records_in(&loaded)).read_all();
+                let (entries, _) =
+                    read.map_err(|bad| corrupt(path.clone(), at + sectors.stored_at(bad.in_batch()), bad.what))?;
+                wanted.take(entries);
             }
-            at += segment.unit.up(batch.size_bytes());
+            at += segment.space_for(batch.size_bytes());
         }
         Ok(())
     }

@@ -2,8 +2,10 @@
 //!
 //! | module | what it does |
 //! |---|---|
-//! | `segment`, `batch`, `filler` | the format |
+//! | `segment`, `batch` | the format |
+//! | `sectors`, `filler`, `tags` | how a written sector differs from an unwritten one |
 //! | `writer`, `active_segment` | append batches, and begin new segments |
+//! | `spares` | reuses or removes the files of compacted segments |
 //! | `reader`, `replay` | read valid batches, and apply them to a log in memory |
 //! | `recovery` | decides what an invalid batch is: torn or corrupt |
 //! | `salvage`, `fragment` | reads past corruption |
@@ -20,7 +22,10 @@ pub(crate) mod recovery;
 pub(crate) mod replay;
 pub(crate) mod salvage;
 pub(crate) mod scrub;
+mod sectors;
 pub(crate) mod segment;
+pub(crate) mod spares;
 pub(crate) mod stream;
+mod tags;
 mod window;
 pub(crate) mod writer;

@@ -3,7 +3,7 @@
 //! What an invalid batch means is decided elsewhere: in `recovery` for a log that is not being written, in `scrub` for
 //! one that is.
 
-use super::batch::{BATCH_HEADER_BYTES, BadRecord, BatchHeader, MAX_BATCH_BYTES, Records};
+use super::batch::{BatchHeader, Records};
 use super::replay::ReplayedLog;
 use super::segment::{LogEnd, SegmentHeader};
 use super::window::Window;
@@ -34,8 +34,8 @@ pub(super) enum Next {
 pub(super) enum Tail {
     /// Filler.
     Filler,
-    /// A valid header, with an invalid record.
-    BadBatch { header: BatchHeader, bad: BadRecord },
+    /// A valid header, with an invalid record or tag at this offset of the file.
+    BadBatch { header: BatchHeader, at: u64, what: &'static str },
 }
 
 impl<F: DiskFile> SegmentReader<F> {
@@ -60,36 +60,56 @@ impl<F: DiskFile> SegmentReader<F> {
     /// If there are bytes that not even an interrupted write can have left.
     pub(super) fn read_batch(&mut self, log: &mut ReplayedLog) -> Result<Next, OpenError> {
         let (segment, at, path) = (&self.header, self.at, self.window.path.clone());
+        let sectors = segment.sectors();
+
         let Some(sector) = self.window.sector(at)? else {
             return Err(corrupt(path, at, "the file is truncated: a batch or filler is missing"));
         };
         let Some((header, seed)) = BatchHeader::decode(sector, segment.segment_id) else {
-            if segment.filler().is_filler(at, sector) {
+            if sectors.is_filler(at, sector) {
                 return Ok(Next::Tail(Tail::Filler));
             }
             return Err(corrupt(path, at, "expected a batch or filler"));
         };
         check_sequence(&path, &header, at, log.end)?;
-        let size_bytes = segment.unit.up(header.size_bytes());
-        if size_bytes > segment.unit.up(MAX_BATCH_BYTES as u64) {
+
+        let size_bytes = segment.space_for(header.size_bytes());
+        if size_bytes > segment.reach() {
             return Err(corrupt(path, at + 32, "the batch exceeds the size limit"));
         }
-        let Some(batch) = self.window.slice(at, size_bytes)? else {
+        let Some(blocks) = self.window.slice(at, size_bytes)? else {
             return Err(corrupt(path, at, "the file is truncated within a batch"));
         };
-        let used = usize::try_from(header.size_bytes()).unwrap_or(usize::MAX);
-        let records = batch.get(BATCH_HEADER_BYTES..used).unwrap_or_default();
-        let (entries, chain) = match Records::new(&header, seed, records).read_all() {
+        let stored_bytes = usize::try_from(sectors.stored_bytes(header.size_bytes())).unwrap_or(usize::MAX);
+        let stored = blocks.get(..stored_bytes).unwrap_or_default();
+
+        let batch = sectors.load(stored);
+        let (entries, chain) = match Records::new(&header, seed, header.records_in(&batch)).read_all() {
             Ok(read) => read,
-            Err(bad) if bad.is_intact => return Err(corrupt(path, at + bad.in_batch(), bad.what)),
-            Err(bad) => return Ok(Next::Tail(Tail::BadBatch { header, bad })),
+            Err(bad) => {
+                let (at, what) = (at + sectors.stored_at(bad.in_batch()), bad.what);
+                return if bad.is_intact { Err(corrupt(path, at, what)) } else { Ok(bad_batch(header, at, what)) };
+            }
         };
-        check_padding(&path, segment, at, batch, used)?;
+
+        // A sector that the write did not reach may hold the same bytes, from an earlier segment.
+        if let Some(at) = sectors.wrong_tag(at, stored) {
+            return Ok(bad_batch(header, at, "a sector's tag is wrong"));
+        }
+        if !sectors.is_padded(at, blocks, header.size_bytes()) {
+            let at = at + sectors.stored_at(header.size_bytes());
+            return Err(corrupt(path, at, "the filler after the batch's last record is wrong"));
+        }
+
         (log.end.batch, log.end.chain) = (header.number, chain);
         log.apply(&header.start, entries).map_err(|what| corrupt(path, at, what))?;
         (self.last_batch_at, self.at) = (at, at + size_bytes);
         Ok(Next::Batch)
     }
+}
+
+const fn bad_batch(header: BatchHeader, at: u64, what: &'static str) -> Next {
+    Next::Tail(Tail::BadBatch { header, at, what })
 }
 
 pub(super) fn read_header<F: DiskFile>(
@@ -130,16 +150,6 @@ fn check_sequence(path: &str, header: &BatchHeader, at: u64, end: LogEnd) -> Res
         return Ok(());
     };
     Err(corrupt(path.to_owned(), at, what))
-}
-
-/// After the last record, the sector or block keeps its filler.
-fn check_padding(path: &str, segment: &SegmentHeader, at: u64, batch: &[u8], used: usize) -> Result<(), OpenError> {
-    let mut filler = Vec::new();
-    segment.filler().append_to(&mut filler, at + used as u64, at + batch.len() as u64);
-    if batch.get(used..) == Some(filler.as_slice()) {
-        return Ok(());
-    }
-    Err(corrupt(path.to_owned(), at + used as u64, "the filler after the batch's last record is wrong"))
 }
 
 #[cfg(test)]

@@ -11,6 +11,9 @@
 //! | the next header | an invalid record, no whole sector of filler | corrupt: all of the batch had reached the disk |
 //! | anything else, or the end of the file | | corrupt: sectors are written atomically |
 //!
+//! With tags, filler is any sector that an earlier segment has left, and a wrong tag in a batch counts like an invalid record.
+//! If the next sector is filler, and no later one has this segment's tag or ID, the log ends here whatever else follows.
+//!
 //! In earlier segments only the first row is valid: the next segment proves all batches durable, and its header says
 //! how many there are.
 //!
@@ -18,10 +21,10 @@
 //! or beyond that reach it counts as corrupt. Zeros are valid everywhere after the end: an interrupted step of filler
 //! leaves them.
 
-use super::batch::{BatchHeader, MAX_BATCH_BYTES};
+use super::batch::BatchHeader;
 use super::reader::{Next, SegmentReader, Tail};
 use super::replay::ReplayedLog;
-use super::segment::{self, SegmentHeader, Unit};
+use super::segment::{self, SegmentHeader};
 use super::window::Window;
 use crate::SECTOR;
 use crate::disk::{Disk, DiskFile};
@@ -102,9 +105,8 @@ pub(crate) fn read_segment<D: Disk>(
     let (reader, tail) = read_batches(disk, number, identity, log)?;
     match tail {
         Tail::Filler => Ok(()),
-        Tail::BadBatch { bad, .. } => {
-            let what = format!("{}, though the next segment proves the batch durable", bad.what);
-            Err(corrupt(reader.window.path, reader.at + bad.in_batch(), what))
+        Tail::BadBatch { at, what, .. } => {
+            Err(corrupt(reader.window.path, at, format!("{what}, though the next segment proves the batch durable")))
         }
     }
 }
@@ -146,22 +148,22 @@ fn classify_tail<F: DiskFile>(reader: SegmentReader<F>, tail: &Tail) -> Result<L
     let file_bytes = window.file_bytes;
     // A torn batch can reach this far. After it there was only filler when it was written.
     let reach = match tail {
-        Tail::Filler => end + header.unit.up(MAX_BATCH_BYTES as u64),
-        Tail::BadBatch { header: batch, bad } => {
+        Tail::Filler => end + header.reach(),
+        Tail::BadBatch { header: batch, at, what } => {
             // The rest of a block is filler in any case.
-            let batch_end = end + Unit::Sector.up(batch.size_bytes());
+            let batch_end = end + header.sectors().stored_bytes(batch.size_bytes());
             let has_filler = has_filler_sector(&mut window, &header, end, batch_end)?;
             if !has_filler {
-                return Err(corrupt(
-                    path,
-                    end + bad.in_batch(),
-                    format!("{}, and the batch has no unwritten sector", bad.what),
-                ));
+                return Err(corrupt(path, *at, format!("{what}, and the batch has no unwritten sector")));
             }
             batch_end
         }
     };
-    let torn_to = scan_past_end(&mut window, &header, end, reach)?;
+
+    // Damage that a reused file has brought along is harmless, unless there is a sign of another batch.
+    let has_more = matches!(tail, Tail::BadBatch { .. }) || may_be_written_after(&mut window, &header, end)?;
+    let torn_to = if has_more { scan_past_end(&mut window, &header, end, reach)? } else { None };
+
     let last_batch = window.slice(last_batch_at, end - last_batch_at)?.unwrap_or_default().to_vec();
     let torn = torn_to.map(|torn_to| TornTail { path, offset: end, size_bytes: torn_to - end });
     Ok(LastSegment { header, end, file_bytes, last_batch, torn })
@@ -175,7 +177,22 @@ fn has_filler_sector<F: DiskFile>(
 ) -> Result<bool, OpenError> {
     let mut at = from;
     while at < to {
-        if window.sector(at)?.is_some_and(|sector| header.filler().is_filler(at, sector)) {
+        if window.sector(at)?.is_some_and(|sector| header.sectors().is_filler(at, sector)) {
+            return Ok(true);
+        }
+        at += SECTOR;
+    }
+    Ok(false)
+}
+
+fn may_be_written_after<F: DiskFile>(
+    window: &mut Window<F>,
+    header: &SegmentHeader,
+    end: u64,
+) -> Result<bool, OpenError> {
+    let mut at = end;
+    while let Some(sector) = window.sector(at)? {
+        if header.sectors().may_be_written(at, sector) || BatchHeader::decode(sector, header.segment_id).is_some() {
             return Ok(true);
         }
         at += SECTOR;
@@ -198,7 +215,7 @@ fn scan_past_end<F: DiskFile>(
     let mut torn_to = None;
     let mut at = end;
     while let Some(sector) = window.sector(at)? {
-        if !header.filler().is_filler(at, sector) {
+        if !header.sectors().is_filler(at, sector) {
             let later = BatchHeader::decode(sector, header.segment_id).filter(|_| at > end);
             if let Some((later, _)) = later {
                 let number = later.number;

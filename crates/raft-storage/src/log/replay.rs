@@ -114,7 +114,7 @@ impl ReplayedLog {
         if self.segments.is_empty() {
             self.base = LogPosition::new(Term(0), header.start.last_index);
         }
-        self.end = LogEnd { chain: header.first_chain(), ..header.start };
+        self.end = header.first_end();
         self.segments.push_back(SegmentEntries::new(header.number));
     }
 

@@ -12,10 +12,12 @@ use std::ops::RangeBounds;
 
 use raft_core::{Entry, LogIndex, LogPosition, Term};
 
-use super::batch::{BATCH_HEADER_BYTES, BatchHeader, MAX_BATCH_BYTES, MIN_RECORD_BYTES, Records, Start};
+use super::batch::{BatchHeader, MAX_BATCH_BYTES, MIN_RECORD_BYTES, Records, Start};
 use super::filler::Filler;
 use super::fragment::Fragment;
+use super::sectors::Sectors;
 use super::segment::{self, SegmentHeader, Unit};
+use super::tags::Tags;
 use super::window::{UNREADABLE, Window};
 use crate::SECTOR;
 use crate::disk::{Disk, DiskFile};
@@ -160,7 +162,7 @@ impl SalvagedLog {
         mut window: Window<F>,
         visitor: Visitor<'_>,
     ) -> Result<(), OpenError> {
-        let Some((segment_id, unit, start)) = find_segment_id(number, &mut window) else {
+        let Some(Layout { segment_id, unit, sectors, start }) = find_layout(number, &mut window) else {
             // Without the ID filler cannot be recognised, and so not whether the file is complete.
             self.record_gap(ANY_NUMBER);
             return Ok(());
@@ -179,17 +181,16 @@ impl SalvagedLog {
         while let Some(sector) = window.sector(at)? {
             match BatchHeader::decode(sector, segment_id) {
                 Some((header, seed)) if header.offset == at && header.number > self.last_batch => {
-                    let size_bytes = header.size_bytes().min(MAX_BATCH_BYTES as u64);
-                    let batch = window.slice(at, size_bytes.min(window.file_bytes - at))?;
-                    self.read_batch(&header, seed, batch.unwrap_or_default(), visitor)?;
+                    let size_bytes = sectors.stored_bytes(header.size_bytes().min(MAX_BATCH_BYTES as u64));
+                    let stored = window.slice(at, size_bytes.min(window.file_bytes - at))?;
+                    self.read_batch(&header, seed, &sectors.load(stored.unwrap_or_default()), visitor)?;
                     at += unit.up(size_bytes);
                 }
                 _ => {
-                    let filler = Filler::new(segment_id);
                     // Within a block, a corrupt batch may contain filler too.
-                    self.skipped.has_filler |= at.is_multiple_of(unit.bytes()) && filler.is_filler(at, sector);
+                    self.skipped.has_filler |= at.is_multiple_of(unit.bytes()) && sectors.is_filler(at, sector);
                     let is_blank = [0, UNREADABLE].iter().any(|blank| sector.iter().all(|byte| byte == blank));
-                    let is_unused = filler.resembles(at, sector) || (self.skipped.has_filler && is_blank);
+                    let is_unused = sectors.resembles_filler(at, sector) || (self.skipped.has_filler && is_blank);
                     self.skipped.suspects += u64::from(!is_unused);
                     self.skipped.sectors += 1;
                     at += SECTOR;
@@ -217,9 +218,8 @@ impl SalvagedLog {
         }
         self.skipped = SkippedSectors::default();
         self.last_batch = header.number;
-        let records = batch.get(BATCH_HEADER_BYTES..).unwrap_or_default();
         self.apply_start(&header.start);
-        for record in Records::new(header, seed, records) {
+        for record in Records::new(header, seed, header.records_in(batch)) {
             match record {
                 Ok(entry) => {
                     visitor(&entry)?;
@@ -308,21 +308,38 @@ impl SalvagedLog {
     }
 }
 
-/// Returns the segment's ID, the unit of its batches, and where the log stood when it was created, if that is known. If
-/// the header is corrupt, the first batch has the ID. No client can imitate that batch, as its checksum is seeded with
-/// the ID.
-fn find_segment_id<F: DiskFile>(number: u64, window: &mut Window<F>) -> Option<(u128, Unit, Option<segment::LogEnd>)> {
+/// What it takes to read a segment.
+struct Layout {
+    segment_id: u128,
+    unit: Unit,
+    sectors: Sectors,
+    /// Where the log stood when the segment was created, if that is known.
+    start: Option<segment::LogEnd>,
+}
+
+/// If the header is corrupt, the first batch has the ID. No client can imitate that batch, as its checksum is seeded with the ID.
+fn find_layout<F: DiskFile>(number: u64, window: &mut Window<F>) -> Option<Layout> {
     let header = window.sector(0).ok()?.and_then(|sector| SegmentHeader::decode(String::new(), sector).ok());
-    if let Some(header) = header.filter(|header| header.number == number) {
-        return Some((header.segment_id, header.unit, Some(header.start)));
+    if let Some(header @ SegmentHeader { segment_id, unit, start, .. }) = header.filter(|it| it.number == number) {
+        return Some(Layout { segment_id, unit, sectors: header.sectors(), start: Some(start) });
     }
+
     let start = (number == 1).then(segment::LogEnd::default);
     [Unit::Sector, Unit::Block].into_iter().find_map(|unit| {
         let at = unit.first_batch_at();
         let sector = window.sector(at).ok()??;
         let segment_id = u128::from_le_bytes(*sector.first_chunk()?);
         let (first, _) = BatchHeader::decode(sector, segment_id)?;
+
+        // A reused file may still begin with a batch of the segment that it held before.
+        let tags = Tags::new(segment_id, number);
+        if tags.resembles_filler(at, sector) {
+            return None;
+        }
+
+        let sectors =
+            if tags.is_own(at, sector) { Sectors::Tagged(tags) } else { Sectors::Plain(Filler::new(segment_id)) };
         let is_first = first.offset == at && first.chain == crc32c::crc32c(&segment_id.to_le_bytes());
-        is_first.then_some((segment_id, unit, start))
+        is_first.then_some(Layout { segment_id, unit, sectors, start })
     })
 }

@@ -4,7 +4,7 @@
 //! may be written at the same time. So at its end, an invalid batch counts as corrupt only if a later one proves it
 //! durable. The server then replaces the log by a snapshot and the entries in its memory ([`crate::Storage::rewrite_log`]).
 
-use super::batch::{BatchHeader, MAX_BATCH_BYTES};
+use super::batch::BatchHeader;
 use super::reader::{Next, SegmentReader, Tail};
 use super::recovery::find_segments;
 use super::replay::ReplayedLog;
@@ -132,16 +132,20 @@ impl<D: Disk> Scrubber<D> {
         let name = segment::file_name(next);
         let path = self.disk.describe(&name);
         let Some(file) = self.disk.open(&name).map_err(cannot_open("open", path.clone()))? else {
-            // It was compacted.
-            self.at = Cursor::Log { number: next + 1, log: ReplayedLog::default() };
-            return Ok(ScrubOutcome::Sound { bytes: 0 });
+            return Ok(self.skip_compacted(next));
         };
         file.forget_cached();
         match SegmentCheck::begin(file, path, next, self.identity, log, next == latest) {
             Ok(check) => self.at = Cursor::Segment(Box::new(check)),
+            Err(_) if segment::is_gone(&mut self.disk, next) => return Ok(self.skip_compacted(next)),
             Err(error) => return error.into_corruption().map(ScrubOutcome::Log),
         }
         Ok(ScrubOutcome::Sound { bytes: 0 })
+    }
+
+    fn skip_compacted(&mut self, number: u64) -> ScrubOutcome {
+        self.at = Cursor::Log { number: number + 1, log: ReplayedLog::default() };
+        ScrubOutcome::Sound { bytes: 0 }
     }
 
     fn read_segment(
@@ -149,9 +153,15 @@ impl<D: Disk> Scrubber<D> {
         mut check: Box<SegmentCheck<D::File>>,
         max_bytes: u64,
     ) -> Result<ScrubOutcome, OpenError> {
-        match check.read(max_bytes) {
+        let number = check.reader.header.number;
+        let read = check.read(max_bytes);
+        if segment::is_gone(&mut self.disk, number) {
+            return Ok(self.skip_compacted(number));
+        }
+
+        match read {
             Ok((bytes, true)) => {
-                self.at = Cursor::Log { number: check.reader.header.number + 1, log: check.into_log() };
+                self.at = Cursor::Log { number: number + 1, log: check.into_log() };
                 Ok(ScrubOutcome::Sound { bytes })
             }
             Ok((bytes, false)) => {
@@ -230,7 +240,7 @@ impl<F: DiskFile> SegmentCheck<F> {
         let SegmentReader { window, header, at: begin, .. } = &mut self.reader;
         window.refresh()?;
         let mut at = *begin + SECTOR;
-        let reach = *begin + 2 * header.unit.up(MAX_BATCH_BYTES as u64);
+        let reach = *begin + 2 * header.reach();
         while at < reach
             && let Some(sector) = window.sector(at)?
         {
@@ -248,7 +258,7 @@ impl<F: DiskFile> SegmentCheck<F> {
         let (path, at) = (self.reader.window.path.clone(), self.reader.at);
         match read {
             Err(error) => error,
-            Ok(Next::Tail(Tail::BadBatch { bad, .. })) => corrupt(path, at + bad.in_batch(), bad.what),
+            Ok(Next::Tail(Tail::BadBatch { at, what, .. })) => corrupt(path, at, what),
             Ok(Next::Batch | Next::Tail(Tail::Filler)) => {
                 corrupt(path, at, "a batch is missing: a later one proves that it was durable")
             }

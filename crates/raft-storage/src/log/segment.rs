@@ -3,7 +3,7 @@
 //! ```text
 //! offset  bytes  field
 //!      0      8  magic "raftdlog"
-//!      8      4  format version: 1, or 2 if batches begin at blocks of 4 KiB
+//!      8      4  format version: 1, plus 1 if batches begin at blocks of 4 KiB, plus 2 if sectors have tags
 //!     12      4  chain: the running checksum at the end of the previous segment (0 in the first)
 //!     16     24  identity
 //!     40     16  segment ID: random, and never leaves the file
@@ -12,7 +12,7 @@
 //!     72      8  index of the last entry before this segment (0: none)
 //!     80    428  zeros
 //!    508      4  CRC-32C of bytes 0..508
-//!    512         in version 2: filler up to byte 4096
+//!    512         in blocks: filler up to byte 4096
 //!      .         batches, then filler to the end; at least one sector of it
 //! ```
 //! A segment is created under a temporary name with its header and its first filler, synced and renamed. So a segment
@@ -20,7 +20,7 @@
 //! is missing, truncated or of another log.
 //!
 //! Many disks have physical blocks of 4 KiB but accept writes of 512 bytes, by rewriting the whole block. If that is
-//! interrupted, the rest of the block may be lost. On such disks no two batches share a block (version 2). The first
+//! interrupted, the rest of the block may be lost. On such disks no two batches share a block. The first
 //! release does not read version 2, so it needs a feature level above 0 (rule 14), or
 //! [`Storage::align_batches`](crate::Storage::align_batches).
 
@@ -28,11 +28,15 @@ use std::collections::BTreeSet;
 
 use raft_core::LogIndex;
 
+use super::batch::MAX_BATCH_BYTES;
 use super::filler::Filler;
+use super::sectors::Sectors;
+use super::tags::Tags;
 use crate::codec::{Fields, MAX_NUMBER, put_at};
 use crate::disk::Disk;
 use crate::error::{OpenError, corrupt};
 use crate::identity::Identity;
+use crate::small_file::TEMPORARY_SUFFIX;
 use crate::{BLOCK, SECTOR, SECTOR_BYTES};
 
 const MAGIC: [u8; 8] = *b"raftdlog";
@@ -40,6 +44,9 @@ const MAGIC: [u8; 8] = *b"raftdlog";
 const VERSION_IN_SECTORS: u32 = 1;
 /// Batches begin at blocks of 4 KiB.
 const VERSION_IN_BLOCKS: u32 = 2;
+/// The same two with tags.
+const VERSION_IN_TAGGED_SECTORS: u32 = 3;
+const VERSION_IN_TAGGED_BLOCKS: u32 = 4;
 const CRC_AT: usize = SECTOR_BYTES - 4;
 const NAME_PREFIX: &str = "log-";
 const NAME_DIGITS: usize = 20;
@@ -99,6 +106,8 @@ pub(crate) struct SegmentHeader {
     pub(crate) segment_id: u128,
     /// The unit of its batches.
     pub(crate) unit: Unit,
+    /// Whether its sectors have tags, so that its file can be reused.
+    pub(crate) has_tags: bool,
     /// The segment's number, from 1.
     pub(crate) number: u64,
     /// Where the log ended when the segment was created.
@@ -117,21 +126,37 @@ pub(crate) struct LogEnd {
 }
 
 impl SegmentHeader {
-    pub(crate) const fn filler(&self) -> Filler {
-        Filler::new(self.segment_id)
+    pub(super) const fn sectors(&self) -> Sectors {
+        if self.has_tags {
+            Sectors::Tagged(Tags::new(self.segment_id, self.number))
+        } else {
+            Sectors::Plain(Filler::new(self.segment_id))
+        }
     }
 
-    /// The seed of the first batch's checksum.
-    pub(crate) fn first_chain(&self) -> u32 {
-        crc32c::crc32c(&self.segment_id.to_le_bytes())
+    /// How much of the file a batch of this size takes.
+    pub(super) const fn space_for(&self, batch_bytes: u64) -> u64 {
+        self.unit.up(self.sectors().stored_bytes(batch_bytes))
+    }
+
+    /// How far the largest batch reaches, and so a torn one.
+    pub(super) const fn reach(&self) -> u64 {
+        self.space_for(MAX_BATCH_BYTES as u64)
+    }
+
+    /// What its first batch continues. The checksums begin anew, from the segment's ID.
+    pub(crate) fn first_end(&self) -> LogEnd {
+        LogEnd { chain: crc32c::crc32c(&self.segment_id.to_le_bytes()), ..self.start }
     }
 
     pub(crate) fn encode(&self) -> [u8; SECTOR_BYTES] {
         let mut bytes = [0; SECTOR_BYTES];
         put_at(&mut bytes, 0, &MAGIC);
-        let version = match self.unit {
-            Unit::Sector => VERSION_IN_SECTORS,
-            Unit::Block => VERSION_IN_BLOCKS,
+        let version = match (self.unit, self.has_tags) {
+            (Unit::Sector, false) => VERSION_IN_SECTORS,
+            (Unit::Block, false) => VERSION_IN_BLOCKS,
+            (Unit::Sector, true) => VERSION_IN_TAGGED_SECTORS,
+            (Unit::Block, true) => VERSION_IN_TAGGED_BLOCKS,
         };
         put_at(&mut bytes, 8, &version.to_le_bytes());
         put_at(&mut bytes, 12, &self.start.chain.to_le_bytes());
@@ -155,31 +180,49 @@ impl SegmentHeader {
         if fields.take_array() != Some(MAGIC) {
             return Err(corrupt(path, 0, "this is not a segment header"));
         }
-        let unit = match fields.take_u32() {
-            Some(VERSION_IN_SECTORS) => Unit::Sector,
-            Some(VERSION_IN_BLOCKS) => Unit::Block,
+        let (unit, has_tags) = match fields.take_u32() {
+            Some(VERSION_IN_SECTORS) => (Unit::Sector, false),
+            Some(VERSION_IN_BLOCKS) => (Unit::Block, false),
+            Some(VERSION_IN_TAGGED_SECTORS) => (Unit::Sector, true),
+            Some(VERSION_IN_TAGGED_BLOCKS) => (Unit::Block, true),
             other => {
                 let found = other.unwrap_or_default();
-                return Err(OpenError::UnknownVersion { path, found, supported: VERSION_IN_BLOCKS });
+                return Err(OpenError::UnknownVersion { path, found, supported: VERSION_IN_TAGGED_BLOCKS });
             }
         };
-        Self::take(&mut fields, unit).ok_or_else(|| corrupt(path, 12, "the header's fields are invalid"))
+        Self::take(&mut fields, unit, has_tags).ok_or_else(|| corrupt(path, 12, "the header's fields are invalid"))
     }
 
-    fn take(fields: &mut Fields<'_>, unit: Unit) -> Option<Self> {
+    fn take(fields: &mut Fields<'_>, unit: Unit, has_tags: bool) -> Option<Self> {
         let chain = fields.take_u32()?;
         let identity = Identity::take(fields)?;
         let segment_id = fields.take_u128()?;
         let number = fields.take_number()?;
         let batch = fields.take_number()?;
         let last_index = LogIndex(fields.take_number()?);
-        Some(Self { identity, segment_id, unit, number, start: LogEnd { batch, chain, last_index } })
+        Some(Self { identity, segment_id, unit, has_tags, number, start: LogEnd { batch, chain, last_index } })
     }
 }
 
 /// Returns the file name of segment `number`. Names sort as numbers do.
 pub(crate) fn file_name(number: u64) -> String {
     format!("{NAME_PREFIX}{number:0NAME_DIGITS$}")
+}
+
+/// Returns the name that the file of segment `number` has before it is a part of the log, and afterwards.
+pub(crate) fn temporary_name(number: u64) -> String {
+    format!("{}{TEMPORARY_SUFFIX}", file_name(number))
+}
+
+/// Returns the number of the segment with this temporary name; `None` for any other file.
+pub(crate) fn number_in_temporary(name: &str) -> Option<u64> {
+    number_in(name.strip_suffix(TEMPORARY_SUFFIX)?)
+}
+
+/// Whether segment `number` has left the log. Its file may hold another segment by now, so what a reader has found there
+/// proves nothing.
+pub(super) fn is_gone<D: Disk>(disk: &mut D, number: u64) -> bool {
+    matches!(disk.open(&file_name(number)), Ok(None))
 }
 
 /// Returns the number of the segment with this file name; `None` for any other file.

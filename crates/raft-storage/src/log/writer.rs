@@ -11,17 +11,18 @@ use std::collections::VecDeque;
 
 use raft_core::{Entry, LogIndex, LogPosition, Write};
 
-use super::active_segment::{ActiveSegment, create_segment};
+use super::active_segment::{ActiveSegment, create_segment, reuse_file};
 use super::batch::{BatchBuilder, MAX_BATCH_BYTES};
 use super::recovery::LastSegment;
 use super::replay::{ReplayedLog, SegmentEntries};
-use super::segment::{self, LogEnd, SegmentHeader, Unit};
+use super::segment::{LogEnd, SegmentHeader, Unit};
+use super::spares::Spares;
+use super::tags::inherit_key;
 use crate::disk::{Disk, DiskFile};
 use crate::error::{OpenError, WriteError, cannot_write};
 use crate::hard_state::HardStateFile;
 use crate::identity::Identity;
 use crate::options::RandomSource;
-use crate::small_file::{remove_file, sync_names};
 
 /// The smallest size of a segment in bytes. Smaller settings count as this one.
 pub const MIN_SEGMENT_BYTES: u64 = 4096;
@@ -49,6 +50,8 @@ pub(crate) struct WriterContext<'a, D: Disk> {
     pub(crate) random: &'a mut RandomSource,
     pub(crate) hard_state: &'a mut HardStateFile<D::File>,
     pub(crate) is_always_aligned: bool,
+    /// The feature level from which new segments have tags.
+    pub(crate) tags_level: Option<u32>,
     pub(crate) has_ballast: bool,
 }
 
@@ -56,6 +59,10 @@ impl<D: Disk> WriterContext<'_, D> {
     fn unit(&self) -> Unit {
         let feature_level = self.hard_state.durable().feature_level;
         if self.is_always_aligned { Unit::of(self.disk) } else { Unit::on(self.disk, feature_level) }
+    }
+
+    fn allows_tags(&self) -> bool {
+        self.tags_level.is_some_and(|level| level <= self.hard_state.durable().feature_level)
     }
 }
 
@@ -89,6 +96,7 @@ pub(crate) struct LogWriter<F> {
     batch: BatchBuilder,
     /// Of the latest batches, until the check of the files takes them.
     pub(crate) landmarks: VecDeque<Landmark>,
+    pub(crate) spares: Spares,
 }
 
 impl<F: DiskFile> LogWriter<F> {
@@ -112,6 +120,7 @@ impl<F: DiskFile> LogWriter<F> {
             is_unmarked: log.is_unmarked,
             batch: BatchBuilder::default(),
             landmarks: VecDeque::new(),
+            spares: Spares::default(),
         })
     }
 
@@ -182,8 +191,9 @@ impl<F: DiskFile> LogWriter<F> {
 
     /// Whether the change fits the current batch. A restart or a truncation needs a new one.
     fn fits(&self, change: &Change<'_>) -> bool {
-        let in_segment =
-            usize::try_from(self.segment_bytes() - 2 * self.segment.header.unit.bytes()).unwrap_or(usize::MAX);
+        let header = &self.segment.header;
+        let in_segment = header.sectors().capacity(self.segment_bytes() - 2 * header.unit.bytes());
+        let in_segment = usize::try_from(in_segment).unwrap_or(usize::MAX);
         match change {
             Change::Restart(_) | Change::Truncation(_) => self.batch.is_empty(),
             Change::Entry(entry) => self.batch.takes(entry, in_segment.min(MAX_BATCH_BYTES)),
@@ -226,7 +236,7 @@ impl<F: DiskFile> LogWriter<F> {
     /// From the moment it has its name, the old segments are ignored.
     pub(crate) fn rewrite<D: Disk<File = F>>(
         &mut self,
-        context: WriterContext<'_, D>,
+        mut context: WriterContext<'_, D>,
         base: LogPosition,
         entries: &[Entry],
     ) -> Result<(), WriteError> {
@@ -237,8 +247,7 @@ impl<F: DiskFile> LogWriter<F> {
         );
         let number = self.segment.header.number + 2;
         let start = LogEnd { batch: self.end.batch, chain: self.end.chain, last_index: base.index };
-        let (segment_id, unit) = ((context.random)(), context.unit());
-        let header = SegmentHeader { identity: self.identity, segment_id, unit, number, start };
+        let header = self.new_header(&mut context, number, start);
         let (segment, end) = create_segment(context.disk, header, self.segment_bytes, entries)?;
         context.hard_state.note_segment(number)?;
         (self.segment, self.end) = (segment, end);
@@ -246,6 +255,8 @@ impl<F: DiskFile> LogWriter<F> {
         span.note(self.end.last_index);
         self.segments = VecDeque::from([span]);
         self.compacted = 0;
+        // The damage may be in any file of the old log.
+        self.spares.give_up();
         self.is_unmarked = !entries.is_empty();
         Ok(())
     }
@@ -261,43 +272,55 @@ impl<F: DiskFile> LogWriter<F> {
         self.compacted > 0
     }
 
-    /// Removes the compacted segments but the last `kept_bytes`. The oldest is removed first, so that a crash leaves a log without gaps.
-    pub(crate) fn remove_compacted<D: Disk<File = F>>(
+    /// Takes the compacted segments but the last `kept_bytes` out of the log.
+    pub(crate) fn retire_compacted<D: Disk<File = F>>(
         &mut self,
         disk: &mut D,
         kept_bytes: u64,
     ) -> Result<(), WriteError> {
-        let kept = kept_bytes.div_ceil(self.segment_bytes());
-        let mut has_removed = false;
-        while self.compacted as u64 > kept {
-            let name = segment::file_name(self.first_segment());
-            remove_file(disk, &name).map_err(cannot_write("remove", disk.describe(&name)))?;
-            self.segments.pop_front();
-            self.compacted -= 1;
-            has_removed = true;
+        let kept = usize::try_from(kept_bytes.div_ceil(self.segment_bytes())).unwrap_or(usize::MAX);
+        let count = self.compacted.saturating_sub(kept);
+
+        let numbers: Vec<u64> = self.segments.drain(..count).map(|span| span.number).collect();
+        self.compacted -= count;
+        self.spares.retire(disk, &numbers)
+    }
+
+    /// Removes the files of compacted segments that will not be reused, or has them removed.
+    pub(crate) fn remove_waste<D: Disk<File = F>>(&mut self, disk: &mut D) -> Result<(), WriteError> {
+        // Only the log can free spares when it finds no space. So there must be enough for others, above all for a snapshot.
+        let peak_bytes = (self.segments.len() + self.spares.len()) as u64 * self.segment_bytes();
+        if self.spares.len() > 0 && disk.available_bytes().is_some_and(|available| available < peak_bytes) {
+            self.spares.give_up();
         }
-        if has_removed { sync_names(disk) } else { Ok(()) }
+
+        self.spares.remove_waste(disk, self.first_segment())
+    }
+
+    /// Frees the space of all segments that have left the log. Returns whether there was any.
+    pub(crate) fn remove_retired<D: Disk<File = F>>(&mut self, disk: &mut D) -> Result<bool, WriteError> {
+        self.spares.remove_all(disk, self.first_segment())
     }
 
     fn write_batch<D: Disk<File = F>>(&mut self, context: &mut WriterContext<'_, D>) -> Result<(), WriteError> {
-        let SegmentHeader { unit, .. } = self.segment.header;
+        let SegmentHeader { unit, has_tags, number: current, .. } = self.segment.header;
         let is_first = self.segment.end == unit.first_batch_at();
         let is_full = self.segment.end + self.segment.needed_for(&self.batch) > self.segment_bytes();
         if is_full && !is_first {
             self.begin_segment(context)?;
-        } else if unit != context.unit() {
+        } else if unit != context.unit() || (context.allows_tags() && !has_tags) {
             // The feature level was raised since the segment was created, or the directory is on another disk.
             match self.begin_segment(context) {
-                // Reads may wait for this batch, so the old unit serves until there is space.
-                Err(WriteError::NoSpace { .. }) if !context.has_ballast && self.segment.header.unit == unit => {}
+                // Reads may wait for this batch, so the old format serves until there is space.
+                Err(WriteError::NoSpace { .. }) if !context.has_ballast && self.segment.header.number == current => {}
                 begun => begun?,
             }
         }
         self.segment.make_filled(self.segment.needed_for(&self.batch), self.segment_bytes())?;
         let at = self.segment.end;
         let number = self.end.batch + 1;
+        let size_bytes = self.segment.header.space_for(self.batch.size_bytes() as u64);
         let (bytes, chain) = self.segment.seal(&mut self.batch, number, self.end.chain);
-        let size_bytes = bytes.len() as u64;
         let path = &self.segment.path;
         self.segment.file.write_at(at, bytes).map_err(cannot_write("write", path.clone()))?;
         self.segment.file.sync_data().map_err(cannot_write("sync", path.clone()))?;
@@ -321,12 +344,30 @@ impl<F: DiskFile> LogWriter<F> {
     /// Completes the segment and begins the next one.
     fn begin_segment<D: Disk<File = F>>(&mut self, context: &mut WriterContext<'_, D>) -> Result<(), WriteError> {
         let number = self.segment.header.number + 1;
-        let (segment_id, unit) = ((context.random)(), context.unit());
-        let header = SegmentHeader { identity: self.identity, segment_id, unit, number, start: self.end };
-        (self.segment, self.end) = create_segment(context.disk, header, self.segment_bytes, &[])?;
+        let header = self.new_header(context, number, self.end);
+        let begun = match self.spares.take(context.disk, &header) {
+            Some((spare, file)) => {
+                let segment_id = inherit_key(spare.header.segment_id, header.segment_id);
+                reuse_file(context.disk, SegmentHeader { segment_id, ..header }, &spare, file)?
+            }
+            None => create_segment(context.disk, header, self.segment_bytes, &[])?,
+        };
+
+        self.spares.note_complete(self.segment.header, self.segment.filled_to);
+        (self.segment, self.end) = begun;
         // Before the first batch: from here on, a missing segment is corruption.
         context.hard_state.note_segment(number)?;
         self.segments.push_back(SegmentEntries::new(number));
         Ok(())
+    }
+
+    fn new_header<D: Disk<File = F>>(
+        &self,
+        context: &mut WriterContext<'_, D>,
+        number: u64,
+        start: LogEnd,
+    ) -> SegmentHeader {
+        let (segment_id, unit, has_tags) = ((context.random)(), context.unit(), context.allows_tags());
+        SegmentHeader { identity: self.identity, segment_id, unit, has_tags, number, start }
     }
 }

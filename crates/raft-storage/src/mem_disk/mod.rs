@@ -356,6 +356,10 @@ impl Disk for MemDisk {
         self.lock().folders.keys().cloned().collect()
     }
 
+    fn available_bytes(&self) -> Option<u64> {
+        Some(self.lock().free_bytes())
+    }
+
     fn block_bytes(&self) -> u64 {
         if self.lock().has_blocks { BLOCK } else { SECTOR }
     }

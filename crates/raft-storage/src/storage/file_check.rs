@@ -131,8 +131,11 @@ impl<D: Disk> Storage<D> {
         }
         if missing.is_some() && self.ballast.is_there() {
             self.ballast.release(&mut self.disk)?;
-            self.ballast.make(&mut self.disk)?;
+            self.make_ballast()?;
         }
+
+        self.log.spares.note_check();
+        self.log.remove_waste(&mut self.disk)?;
 
         self.record_commit();
         self.notices.set_folders_set_aside(self.disk.folders_set_aside());

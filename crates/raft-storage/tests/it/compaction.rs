@@ -140,8 +140,9 @@ fn a_crash_during_compaction_may_keep_any_segment() {
             count += 1;
             if kept >> (count - 1) & 1 == 1 { versions } else { 0 }
         });
-        let (storage, recovered) = Storage::open(disk.clone(), small_segments(2, 4096)).unwrap();
+        let (mut storage, recovered) = Storage::open(disk.clone(), small_segments(2, 4096)).unwrap();
         assert_eq!(recovered.entries.last(), Some(&sized(12, 1_200)), "{kept:b}");
+        storage.compact(LogIndex(0)).unwrap();
         let left = segments(&disk);
         let numbers: Vec<u64> = left.iter().map(|name| name[4..].parse().unwrap()).collect();
         assert!(numbers.windows(2).all(|pair| pair[0] + 1 == pair[1]), "{left:?} has a gap");

@@ -22,6 +22,8 @@ enum Operation {
     TakeSnapshot(usize),
     /// Compacts what the snapshot covers, except so many entries.
     Compact(u64),
+    /// Both for the whole log, which leaves files to reuse.
+    SnapshotAndCompact,
     /// Removes older snapshots.
     TidyUp,
     /// Receives a leader's snapshot, and appends an entry. The snapshot ends so far beyond the log or, below 0, at a
@@ -52,6 +54,7 @@ fn operations() -> impl Strategy<Value = Operation> {
         2 => Just(Operation::MarkIdle),
         2 => (0_usize..6).prop_map(Operation::TakeSnapshot),
         2 => (0_u64..6).prop_map(Operation::Compact),
+        3 => Just(Operation::SnapshotAndCompact),
         1 => Just(Operation::TidyUp),
         1 => (-3_i64..4).prop_map(Operation::Receive),
     ]
@@ -161,13 +164,16 @@ struct World {
     starts: u64,
     term: u64,
     random: u64,
+    reuses_segments: bool,
 }
 
 impl World {
     fn new(random: u64) -> Self {
         let has_blocks = random.is_multiple_of(2);
         let (disk, model) = (if has_blocks { MemDisk::with_blocks() } else { MemDisk::new() }, Model::default());
-        let mut world = Self { disk, storage: None, model, incarnation: 0, starts: 0, term: 0, random };
+        let reuses_segments = random & 2 == 0;
+        let mut world =
+            Self { disk, storage: None, model, incarnation: 0, starts: 0, term: 0, random, reuses_segments };
         let possible = [world.model.clone()];
         world.start(&possible);
         if has_blocks {
@@ -180,7 +186,7 @@ impl World {
         // In segments of the first release batches share blocks, so these may be lost.
         let names = self.disk.clone().list().unwrap();
         let in_blocks = |name: &String| {
-            !name.starts_with("log-") || self.disk.contents(name).is_some_and(|it| it.get(8) == Some(&2))
+            !name.starts_with("log-") || self.disk.contents(name).is_some_and(|it| matches!(it.get(8), Some(2 | 4)))
         };
         let intact: BTreeSet<String> = names.into_iter().filter(in_blocks).collect();
         self.disk.lose_partial_blocks(|name, _| intact.contains(name));
@@ -195,7 +201,11 @@ impl World {
     fn start(&mut self, possible: &[Model]) {
         self.starts += 1;
         let opened = Storage::open(self.disk.clone(), small_segments(self.starts, 4096));
-        let (storage, found) = opened.unwrap();
+        let (mut storage, found) = opened.unwrap();
+        assert_eq!(found.damage, None, "a crash corrupts nothing");
+        if self.reuses_segments {
+            storage.reuse_segments_from(0);
+        }
         let state = possible.iter().find(|state| state.agrees(&found));
         let state = state.unwrap_or_else(|| panic!("found {found:?}, expected one of {possible:?}")).clone();
         assert!(found.incarnation.0 > self.incarnation, "an incarnation is never used twice");
@@ -285,6 +295,10 @@ impl World {
                 let outcome = self.storage().compact(through);
                 let after = Model { forgotten: through.max(self.model.forgotten), ..self.model.clone() };
                 self.note(outcome.is_ok(), vec![after])
+            }
+            Operation::SnapshotAndCompact => {
+                self.attempt(&Operation::TakeSnapshot(0))?;
+                self.attempt(&Operation::Compact(0))
             }
             Operation::TidyUp => {
                 let kept: Vec<LogPosition> = self.model.snapshot.into_iter().collect();

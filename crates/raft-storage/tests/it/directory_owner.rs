@@ -89,7 +89,7 @@ fn a_file_of_another_version_is_refused_by_that_name() {
     let identity_end = ours.contents("identity").unwrap().len() - 4;
     for (name, slots, covered, known) in [
         ("hard-state", vec![0, 4096], 508, 2),
-        (FIRST_SEGMENT, vec![0], 508, 2),
+        (FIRST_SEGMENT, vec![0], 508, 4),
         ("identity", vec![0], identity_end, 1),
     ] {
         let future = ours.copy();

@@ -9,6 +9,7 @@ use raft_core::{
 use raft_storage::{Contents, Formation, Identity, MemDisk, Snapshots, Storage, read_log};
 
 use crate::helpers::{FIRST_SEGMENT, SECOND_SEGMENT, node, small_segments};
+use crate::reusing::{Reusing, same};
 
 const FIXTURES: [(&str, &str); 5] = [
     ("identity", include_str!("golden/identity.v1.hex")),
@@ -111,6 +112,31 @@ fn version_1_is_still_what_is_written() {
     for (name, hex) in FIXTURES {
         assert_eq!(to_hex(&disk.contents(name).unwrap()), hex, "{name} is written differently");
     }
+}
+
+// --- a reused file -----------------------------------------------------------------------------------------------
+
+/// A segment with one batch, in front of the batches of an earlier one.
+const REUSED: &str = include_str!("golden/log-reused.v3.hex");
+
+#[test]
+fn version_3_is_still_what_is_written_and_read() {
+    let mut log = Reusing::new(MemDisk::new(), 6 << 10);
+    log.append();
+    log.begin_segments(1);
+    log.compact();
+    log.begin_segments(1);
+    assert_eq!(to_hex(&log.image()), REUSED);
+    assert_eq!(read_log(log.disk).unwrap().entries.last(), Some(&same(log.last_index)));
+
+    // The tags, as the manual describes them.
+    let file = from_hex(REUSED);
+    let numbers = file.chunks(512).enumerate().skip(1).map(|(sector, bytes)| {
+        let covered = [&file[48..56], &(sector as u64 * 512).to_le_bytes(), &bytes[504..508]].concat();
+        assert_eq!(bytes[508..], crc32c::crc32c(&covered).to_le_bytes());
+        bytes[504]
+    });
+    assert_eq!(Vec::from_iter(numbers), [4, 4, 4, 4, 2, 2, 2, 2, 1, 1, 1]);
 }
 
 // --- a joined server ---------------------------------------------------------------------------------------------

@@ -16,12 +16,15 @@ mod lost_names;
 mod missing_batch;
 mod reading_back;
 mod repaired;
+mod reused_segments;
+mod reusing;
 mod scrubbing;
 #[path = "../../../../tests/harness/share.rs"]
 mod share;
 mod sizes;
 mod snapshot_helpers;
 mod snapshots;
+mod spares;
 mod stale_tail;
 mod streaming;
 mod torn_block;
