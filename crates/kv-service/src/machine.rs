@@ -18,6 +18,9 @@ pub use self::restoring::MachineCheck;
 
 const _: () = assert!(redis_state::FIELD_EXPIRY_LEVEL <= FEATURE_LEVEL);
 
+/// The feature level from which the log reuses its files.
+const REUSED_SEGMENTS_LEVEL: u32 = 8;
+
 /// A [`KvStore`] driven by the log, with the data of Redis clients beside it.
 #[derive(Clone, Debug)]
 pub struct KvMachine {
@@ -133,6 +136,10 @@ impl StateMachine for KvMachine {
 
     fn may_return_to_first_release() -> bool {
         true
+    }
+
+    fn level_of_reused_segments() -> Option<u32> {
+        Some(REUSED_SEGMENTS_LEVEL)
     }
 
     fn apply(&mut self, index: LogIndex, stamp: ClusterTime, command: &Bytes) -> Reply {

@@ -31,16 +31,16 @@ fn one_member_can_hold_the_feature_level() {
         found.find(wanted).unwrap_or_else(|| panic!("{}", feature_level()))
     };
     cluster.leader();
-    let by_node_2 = json!({"level": 0, "supported": 7, "blocked_by": [{"id": 2, "reason": "held"}]});
+    let by_node_2 = json!({"level": 0, "supported": 8, "blocked_by": [{"id": 2, "reason": "held"}]});
     wait_for(&|level| *level == by_node_2);
     let text = ctl.clone().with("--output", "text").run(&["status"]).text();
-    assert!(text.contains("features level 0; level 7 is waiting for node 2 (held)\n"), "{text}");
+    assert!(text.contains("features level 0; level 8 is waiting for node 2 (held)\n"), "{text}");
 
     restart_with(&mut cluster, 2, &[]);
-    wait_for(&|level| *level == json!({"level": 7, "supported": 7, "blocked_by": []}));
+    wait_for(&|level| *level == json!({"level": 8, "supported": 8, "blocked_by": []}));
 
     // Levels never fall.
     restart_with(&mut cluster, 2, &held);
-    cluster.node(2).wait_for_log("cannot hold the cluster at feature level 0: it is at 7");
+    cluster.node(2).wait_for_log("cannot hold the cluster at feature level 0: it is at 8");
     cluster.common_hash();
 }

@@ -1,6 +1,7 @@
 //! What people and hypervisors do to a data directory: they delete, move, roll back and clone it (rule 18).
 
-use std::fs;
+use std::fs::{self, File};
+use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 
 use raftd_tests::patience::until;
@@ -69,6 +70,34 @@ fn a_node_writes_its_deleted_files_again() {
     }
     check_survives(&mut cluster, |data| fs::remove_dir_all(data).unwrap());
     check_survives(&mut cluster, |data| files(data, "").iter().for_each(|file| fs::write(file, "").unwrap()));
+}
+
+#[test]
+fn a_node_reuses_the_files_of_its_log_and_removes_those_that_a_start_finds() {
+    let flags = ["--snapshot-threshold", "256KiB", "--segment-size", "64KiB", "--history-bytes", "16KiB"];
+    let mut cluster = Cluster::start_with(1, &flags);
+    let (data, ctl) = (cluster.node(1).data().to_owned(), cluster.ctl());
+    let spares = || Vec::from_iter(files(&data, "log-").into_iter().filter(|file| file.extension().is_some()));
+    let write = || done(&ctl, &format!("set filler {}", "x".repeat(20_000)));
+
+    // An open file shows what becomes of it under any name.
+    let segment_in = |file: &File| {
+        let mut number = [0; 8];
+        file.read_exact_at(&mut number, 56).ok().map(|()| u64::from_le_bytes(number))
+    };
+    let mut seen = Vec::new();
+    let is_any_reused = || {
+        write();
+        let opened = spares().into_iter().filter_map(|spare| File::open(spare).ok());
+        seen.extend(opened.filter_map(|file| Some((segment_in(&file)?, file))));
+        seen.iter().any(|(before, file)| segment_in(file) > Some(*before))
+    };
+    until(is_any_reused, |is_reused| *is_reused);
+
+    until(|| (write(), spares()), |(_, spares)| spares.len() > 1);
+    cluster.node(1).kill();
+    cluster.node(1).start();
+    until(spares, Vec::is_empty);
 }
 
 #[test]

@@ -78,6 +78,7 @@ fn all_threads_are_started_at_startup() {
         "raft-disk",
         "raft-log-reader",
         "raft-node",
+        "raft-remove",
         "raft-resolver",
         "raft-snapshots",
         "raftd",

@@ -122,6 +122,7 @@ counts! {
     TornBatch => "recoveries that cut a torn batch",
     SegmentBoundary => "recoveries at a segment's boundary",
     SeveralSegments => "recoveries of several segments",
+    ReusedFile => "recoveries of a log that ends in a reused file",
     StartFailed => "starts that failed because of the disk",
     RepairInterrupted => "starts that failed during a repair",
     Formed => "clusters formed",

@@ -106,6 +106,10 @@ impl Disk for SimDisk {
         self.inner.folders_set_aside()
     }
 
+    fn available_bytes(&self) -> Option<u64> {
+        self.inner.available_bytes()
+    }
+
     fn block_bytes(&self) -> u64 {
         self.inner.block_bytes()
     }
@@ -139,7 +143,15 @@ pub(crate) fn lose_partial_blocks(disk: &MemDisk, mut is_lost: impl FnMut() -> b
 
 /// Whether the batches of this segment begin at blocks.
 pub(crate) fn is_in_blocks(segment: &[u8]) -> bool {
-    segment.get(8) == Some(&2)
+    matches!(segment.get(8), Some(2 | 4))
+}
+
+/// Whether the last sector of this segment is left from an earlier one. The filler of a new file names the segment before.
+pub(crate) fn is_reused(segment: &[u8]) -> bool {
+    let number_at = |at: usize| Some(u32::from_le_bytes(*segment.get(at..)?.first_chunk()?));
+    let (own, of_last_sector) = (number_at(56), number_at(segment.len().saturating_sub(8)));
+
+    matches!(segment.get(8), Some(3 | 4)) && of_last_sector.map(|number| number.saturating_add(1)) < own
 }
 
 /// An open file of a [`SimDisk`].

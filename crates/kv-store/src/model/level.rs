@@ -15,4 +15,4 @@ pub const ANY_SIZE_LEVEL: u32 = 4;
 pub const EVENT_ORDER_LEVEL: u32 = 6;
 
 /// The highest [feature level](crate#feature-levels) that this crate knows.
-pub const FEATURE_LEVEL: u32 = 7;
+pub const FEATURE_LEVEL: u32 = 8;

@@ -121,6 +121,9 @@ impl<D: Disk + Clone, M: StateMachine> DataDir<D, M> {
             if !M::may_return_to_first_release() {
                 storage.align_batches();
             }
+            if let Some(level) = M::level_of_reused_segments() {
+                storage.reuse_segments_from(level);
+            }
             return Ok(Self { storage, recovered, log_place, outline, snapshots, machine, levels, resumption });
         }
     }

@@ -166,6 +166,13 @@ pub trait StateMachine: Send + Sized + 'static {
         false
     }
 
+    /// The feature level from which its log reuses the files of compacted segments. Versions up to 0.1.5 of this crate cannot
+    /// read such a log, so no program that was built with one may support that level.
+    #[doc(hidden)]
+    fn level_of_reused_segments() -> Option<u32> {
+        None
+    }
+
     /// The machine that does the work of a [`Durable`](crate::Durable).
     #[doc(hidden)]
     fn durable(&self) -> Option<SharedMachine> {

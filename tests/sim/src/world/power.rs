@@ -11,7 +11,7 @@ use super::rot::HARD_STATE;
 use super::{Event, World};
 use crate::checkers::Violation;
 use crate::coverage::Count;
-use crate::disk::{Misdirected, SimDisk, is_in_blocks, lose_partial_blocks};
+use crate::disk::{Misdirected, SimDisk, is_in_blocks, is_reused, lose_partial_blocks};
 use crate::node::{Ambush, DiskState, KvServer, Process};
 use crate::random::Random;
 use crate::scenario::LATEST_LEVEL;
@@ -223,7 +223,7 @@ impl World {
         let segments: Vec<Vec<u8>> = {
             use raft_storage::Disk as _;
             let mut names = disk.list().unwrap_or_default();
-            names.retain(|name| name.starts_with("log-"));
+            names.retain(|name| name.starts_with("log-") && !name.contains(".tmp"));
             names.sort();
             names.iter().filter_map(|name| disk.contents(name)).collect()
         };
@@ -234,6 +234,9 @@ impl World {
         };
         if segments.iter().any(|segment| is_in_blocks(segment)) {
             self.coverage.count(Count::Blocks);
+        }
+        if segments.last().is_some_and(|last| is_reused(last)) {
+            self.coverage.count(Count::ReusedFile);
         }
         if segments.len() > 1 {
             self.coverage.count(Count::SeveralSegments);

@@ -3,6 +3,7 @@
 mod log_reader;
 pub(super) mod log_writer;
 pub(super) mod machine;
+mod remover;
 pub(super) mod snapshots;
 
 use std::sync::Arc;
@@ -52,7 +53,7 @@ pub(super) struct Reports<M> {
 impl<M: StateMachine> Threads<M> {
     pub(super) fn start(
         disk: &FsDisk,
-        storage: Storage<FsDisk>,
+        mut storage: Storage<FsDisk>,
         snapshots: SnapshotWorker<FsDisk>,
         machine: &mut M,
         logger: &Logger,
@@ -63,6 +64,7 @@ impl<M: StateMachine> Threads<M> {
 
         let denied = |what| move |source| StartError::system(what, source);
         raft_net::start_resolver().map_err(denied("the threads for name lookups"))?;
+        let remover = remover::start(disk.clone(), &mut storage).map_err(denied("the thread that removes files"))?;
         let writer = log_writer::start(storage, logger.clone()).map_err(denied("the disk's thread"))?;
         let snapshots = snapshots::start(snapshots).map_err(denied("the snapshots' thread"))?;
         let reader = log_reader::start(log).map_err(denied("the thread that reads the log"))?;
@@ -84,7 +86,7 @@ impl<M: StateMachine> Threads<M> {
             log_reads: reader.reports,
         };
 
-        let mut handles = vec![writer.thread, snapshots.thread, reader.thread];
+        let mut handles = vec![writer.thread, remover, snapshots.thread, reader.thread];
         handles.extend(machine.threads);
 
         Ok(Self { jobs, reports, handles })
