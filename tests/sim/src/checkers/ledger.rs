@@ -9,9 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use kv_store::auth::{Action, Attributed};
-use kv_store::ops::{Op, Put, Write};
+use kv_store::ops::{Get, Op, Put, Write};
 use kv_store::{
-    ClusterCommand, Command, Entry, Item, KvStore, Limits, Operation, Outcome, Refusal, Reply, Revision, Stamp,
+    ClusterCommand, Command, Entry, Item, Keys, KvStore, Limits, Operation, Outcome, Refusal, Reply, Revision, Stamp,
     StateHash,
 };
 use raft_core::{LogIndex, LogPosition, Payload, Term};
@@ -284,10 +284,14 @@ impl Ledger {
         let id = (session.client, session.sequence);
         if let Content::Op(compaction @ Write::Compact(_)) = &content {
             coverage.add(Count::CompactedByClient, reply.outcome.is_ok().into());
-            let _ = self.reference.apply(index, stamp, &without_effect(command, compaction));
+            let _ = self.reference.apply(index, stamp, &replace_write(command, compaction, &NO_COMPACTION));
         } else if let (Content::Op(write), Err(Refusal::Compacted { .. })) = (&content, &reply.outcome) {
             self.check_compacted(id, &content)?;
-            let _ = self.reference.apply(index, stamp, &without_effect(command, write));
+
+            // Even an operation that is refused moves an empty store to revision 1.
+            let no_read = Write::Op(Op::GetAt(Get::all(Keys::Key("never".into())), NEVER));
+            let stand_in = if before == Revision(0) { &no_read } else { &NO_COMPACTION };
+            let _ = self.reference.apply(index, stamp, &replace_write(command, write, stand_in));
         } else if self.reference.apply_with_results(index, stamp, command) != reply {
             return Err(format!("entry {position}: compaction has changed the reply to {reply:?}"));
         }
@@ -393,10 +397,12 @@ impl Ledger {
     }
 }
 
-/// The entry with a compaction up to a revision that never exists in place of its `write`: it has the same effect on sessions, and
-/// none on the keys or the history.
-fn without_effect(entry: &Bytes, write: &Write) -> Bytes {
+/// A write that names this revision has the usual effect on sessions, and none on the keys or the history.
+const NEVER: Revision = Revision(u64::MAX);
+static NO_COMPACTION: Write = Write::Compact(NEVER);
+
+fn replace_write(entry: &Bytes, write: &Write, stand_in: &Write) -> Bytes {
     let encode = |write| postcard::to_allocvec(write).expect("only memory is written to");
     let header = entry.strip_suffix(encode(write).as_slice()).expect("an entry ends with its write");
-    [header, &encode(&Write::Compact(Revision(u64::MAX)))].concat().into()
+    [header, &encode(stand_in)].concat().into()
 }
