@@ -53,6 +53,8 @@ struct Batch {
     sealed_at: Duration,
     /// Its size, with that of the batches that were before it then.
     queued_bytes: usize,
+    /// The seal of the oldest of those.
+    queued_since: Duration,
 }
 
 #[derive(Debug)]
@@ -175,6 +177,7 @@ impl Batches {
             proof: self.proofs.begin(now),
             sealed_at: now,
             queued_bytes: self.size_bytes,
+            queued_since: self.uncommitted.front().map_or(now, |oldest| oldest.sealed_at),
         };
         self.uncommitted.push_back(batch);
     }
@@ -251,11 +254,36 @@ impl Batches {
 
     fn adapt_budget(&mut self, committed: Batch, now: Duration) {
         let took = now.saturating_sub(committed.sealed_at);
-        let measured = committed.queued_bytes as u128 * BUDGET_TIME.as_millis() / took.as_millis().max(1);
+
+        // The batches before it may have been all but committed, so the log counts as no faster than they were sealed.
+        let period = took.max(committed.sealed_at.saturating_sub(committed.queued_since));
+        let measured = committed.queued_bytes as u128 * BUDGET_TIME.as_millis() / period.as_millis().max(1);
         let measured_bytes = usize::try_from(measured).unwrap_or(usize::MAX);
 
         // A low rate with quick commits shows a light load, and not a slow log.
         let least_bytes = if took > BUDGET_TIME { LEAST_BUDGET_BYTES } else { self.budget_bytes };
         self.budget_bytes = measured_bytes.max(least_bytes);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_batch_behind_others_that_are_all_but_committed_shows_no_faster_log() {
+        let progress = |parts| Progress { epoch: 1, parts };
+        let mut batches = Batches::new(progress(0));
+        let mut requests = Vec::new();
+        for sealed_at in [Duration::ZERO, Duration::ZERO, BUDGET_TIME] {
+            batches.add(vec![Bytes::from(vec![0; 50_000])], sealed_at);
+            requests.extend(batches.take_requests(sealed_at));
+        }
+
+        let answered_at = [1_000, 1_000, 1_300].map(Duration::from_millis);
+        for ((request, parts), now) in requests.iter().zip(1..).zip(answered_at) {
+            batches.handle_answer(request, Some(progress(parts)), now);
+        }
+        assert_eq!(batches.budget_bytes(), 150_000);
     }
 }
