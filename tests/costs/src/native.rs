@@ -11,7 +11,7 @@ use raft_node::testing::Host;
 use raft_node::testing::rig::{Program, Rig};
 use raft_node::{ConnectionId, Serves};
 
-use crate::workload::{IN_FLIGHT, VALUE, keys};
+use crate::workload::{IN_FLIGHT, VALUE, keys, run_batch};
 
 const TIMEOUT_MS: u32 = 5_000;
 
@@ -56,8 +56,7 @@ impl Servers {
         for (connection, frame) in requests {
             self.rig.give(self.leader, Event::Client(connection, ClientEvent::Frame(frame)));
         }
-        self.rig.handle(self.leader, Event::Tick);
-        self.rig.drain();
+        run_batch(&mut self.rig, self.leader);
 
         std::mem::take(&mut self.rig.running_mut(self.leader).frames)
     }

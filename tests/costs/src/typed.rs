@@ -11,7 +11,7 @@ use raft_node::testing::rig::{Calls, Probe, Program, Rig};
 use raft_node::{Answer, App, Committed, Typed, Waiter};
 use serde::{Deserialize, Serialize};
 
-use crate::workload::{IN_FLIGHT, VALUE, keys};
+use crate::workload::{IN_FLIGHT, VALUE, keys, run_batch};
 
 #[derive(Default, Serialize, Deserialize)]
 struct Map(BTreeMap<String, String>);
@@ -88,8 +88,7 @@ fn propose(rig: &mut Rig<Maps>, batch: Vec<Bytes>) -> Vec<Bytes> {
     for command in batch {
         rig.give(leader, Event::Request { waiter: Waiter::Service(0), request: Request::Propose(command), deadline });
     }
-    rig.handle(leader, Event::Tick);
-    rig.drain();
+    run_batch(rig, leader);
 
     let answers = rig.running_mut(leader).server.with_service(|probe, _| std::mem::take(&mut probe.answers));
     let reply = |(_, answer)| if let Answer::Applied(reply) = answer { Some(reply) } else { None };
