@@ -201,7 +201,12 @@ pub(crate) struct Family<S: 'static> {
 
 /// All rows, by name.
 #[derive(Debug)]
-pub(crate) struct Table<S: 'static>(pub(crate) BTreeMap<&'static [u8], Family<S>>);
+pub(crate) struct Table<S: 'static> {
+    /// In the order of their names.
+    pub(crate) families: Vec<(&'static [u8], Family<S>)>,
+    /// The [`initials`] of each. Numbers are compared much faster than names.
+    initials: Vec<u64>,
+}
 
 /// Errors quote no more than this of a request.
 const MAX_QUOTED_BYTES: usize = 128;
@@ -219,18 +224,29 @@ impl<S> Table<S> {
             };
             assert!(twin.is_none(), "{} has two rows", row.name);
         }
-        Self(families)
+
+        let initials = families.keys().copied().map(initials).collect();
+        Self { families: families.into_iter().collect(), initials }
     }
 
     pub(crate) fn family(&self, name: &[u8]) -> Option<&Family<S>> {
-        in_lower_case(name, |name| self.0.get(name))
+        in_lower_case(name, |name| self.named(name))
+    }
+
+    fn named(&self, name: &[u8]) -> Option<&Family<S>> {
+        let wanted = initials(name);
+        let first = self.initials.partition_point(|initials| *initials < wanted);
+
+        let candidates = self.initials.iter().zip(&self.families).skip(first);
+        let mut alike = candidates.take_while(|(initials, _)| **initials == wanted);
+        alike.find_map(|(_, (other, family))| (*other == name).then_some(family))
     }
 
     /// Finds a row by its own name.
     pub(crate) fn row(&self, name: &str) -> Option<&'static Command<S>> {
         match name.split_once('|') {
-            Some((name, subcommand)) => self.0.get(name.as_bytes())?.subcommands.get(subcommand.as_bytes()).copied(),
-            None => self.0.get(name.as_bytes())?.plain,
+            Some((name, subcommand)) => self.named(name.as_bytes())?.subcommands.get(subcommand.as_bytes()).copied(),
+            None => self.named(name.as_bytes())?.plain,
         }
     }
 
@@ -244,6 +260,13 @@ impl<S> Table<S> {
         let found = in_lower_case(subcommand, |name| family.subcommands.get(name).copied());
         found.ok_or_else(|| unknown_subcommand(name, quoted(subcommand, MAX_QUOTED_BYTES)))
     }
+}
+
+/// The first eight bytes of a name, as a number that sorts as they do.
+fn initials(name: &[u8]) -> u64 {
+    let mut bytes = [0; 8];
+    bytes.iter_mut().zip(name).for_each(|(initial, byte)| *initial = *byte);
+    u64::from_be_bytes(bytes)
 }
 
 fn in_lower_case<T>(name: &[u8], find: impl FnOnce(&[u8]) -> Option<T>) -> Option<T> {

@@ -136,6 +136,7 @@ impl Reply {
 
 /// A line break becomes a space, so that the text of a user cannot pass for another reply.
 fn put_line(kind: u8, text: &[u8], out: &mut Vec<u8>) {
+    out.reserve(text.len() + 3);
     out.push(kind);
     out.extend(text.iter().map(|byte| if matches!(byte, b'\r' | b'\n') { b' ' } else { *byte }));
     out.extend_from_slice(b"\r\n");

@@ -132,13 +132,16 @@ impl RequestDecoder {
 
 /// The position of `byte` in the first line.
 fn find(input: &[u8], byte: u8, too_long: Reason) -> Result<Option<usize>, Reason> {
-    match input.iter().take(MAX_LINE_BYTES + 1).position(|other| *other == byte) {
+    let searched = input.get(..=MAX_LINE_BYTES).unwrap_or(input);
+
+    match searched.iter().position(|other| *other == byte) {
         None if input.len() > MAX_LINE_BYTES => Err(too_long),
         position => Ok(position),
     }
 }
 
 /// The number in a line such as `$5`, if it is one, and the size of the line; `None` if that is incomplete.
+#[inline]
 fn header(input: &[u8], too_long: Reason) -> Result<Option<(Option<i64>, usize)>, Reason> {
     let end = find(input, b'\r', too_long)?.filter(|end| end + 2 <= input.len());
     Ok(end.map(|end| (input.get(1..end).and_then(parse_integer), end + 2)))

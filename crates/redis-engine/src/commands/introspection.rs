@@ -14,7 +14,7 @@ use crate::server::{Command, Server};
 pub(super) const COMMANDS: &[Command] = &[
     server_large("command", -1, LOCAL, NO_KEYS, info),
     server_large("command|info", -2, LOCAL, NO_KEYS, info),
-    server("command|count", 2, LOCAL, NO_KEYS, |server, _| Ok(server.table.0.len().into())),
+    server("command|count", 2, LOCAL, NO_KEYS, |server, _| Ok(server.table.families.len().into())),
     server("command|list", -2, LOCAL, NO_KEYS, list),
     server("command|getkeys", -3, LOCAL, NO_KEYS, getkeys),
     server("command|help", 2, 0, NO_KEYS, help),
@@ -34,7 +34,7 @@ fn info(server: &mut Server, args: &mut Args<'_>) -> Result<Response> {
     if args.is_empty() {
         return server
             .db
-            .build(Shape::Array, server.table.0.iter().map(|(name, family)| describe_family(name, family)));
+            .build(Shape::Array, server.table.families.iter().map(|(name, family)| describe_family(name, family)));
     }
     let describe_named = |name: &[u8]| {
         let mut words = name.splitn(2, |byte| *byte == b'|');
@@ -81,7 +81,7 @@ fn list(server: &mut Server, args: &mut Args<'_>) -> Result {
     } else {
         args.end().map(|()| b"*".to_vec())?
     };
-    let names = server.table.0.iter().flat_map(|(name, family)| {
+    let names = server.table.families.iter().flat_map(|(name, family)| {
         std::iter::once(*name).chain(family.subcommands.values().map(|row| row.name.as_bytes()))
     });
     Ok(Reply::array(names.filter(|name| glob::matches(&pattern, name, &server.db.time_limit))))
