@@ -264,7 +264,7 @@ fn method_of(request: &Parts) -> Result<Method, Status> {
 }
 
 /// A call has a handful of headers. Comparing their names is quicker than parsing and hashing the wanted one.
-fn header<'a>(request: &'a Parts, wanted: &str) -> Option<&'a HeaderValue> {
+pub(crate) fn header<'a>(request: &'a Parts, wanted: &str) -> Option<&'a HeaderValue> {
     request.headers.iter().find_map(|(name, value)| (name.as_str() == wanted).then_some(value))
 }
 

@@ -9,7 +9,7 @@ use crate::clients::Clients;
 use crate::context::{Context, Node};
 use crate::errors::rejection;
 use crate::pins::Pins;
-use crate::request::{ClientRequest, Waiting};
+use crate::request::{ClientRequest, RequestState, Waiting};
 use crate::slow_log::SlowLog;
 
 /// Whether this node has a state that local reads may see. A stale one will do, but not an empty store that only waits for
@@ -66,7 +66,7 @@ impl StoreReader<'_> {
 
 /// Asks the node to confirm that its state is recent enough for a read.
 pub(crate) fn request_read(mut request: ClientRequest, consistency: Consistency, node: &mut Node<'_>) {
-    let ClientRequest { deadline, early_deadline, .. } = request;
+    let RequestState { deadline, early_deadline, .. } = *request;
     let seen = match consistency {
         // Without a valid lease, a lease read is linearizable.
         Consistency::Linearizable | Consistency::Lease => return node.read(Waiting::Client(request), deadline),

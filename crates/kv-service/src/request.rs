@@ -2,6 +2,7 @@
 
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::net::SocketAddr;
+use std::ops::{Deref, DerefMut};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -31,7 +32,6 @@ pub(crate) struct RequestId {
 
 /// What the node is working on for this service.
 #[derive(Debug)]
-#[expect(clippy::large_enum_variant, reason = "nearly all are of clients, and a box would cost each an allocation")]
 pub enum Waiting {
     /// A client's request, or one that a client has left in the roster.
     Client(ClientRequest),
@@ -39,9 +39,27 @@ pub enum Waiting {
     Upkeep,
 }
 
-/// A client's request in progress.
+/// A client's request in progress. It moves through a dozen calls and queues, so one allocation costs less than the copies.
 #[derive(Debug)]
-pub struct ClientRequest {
+pub struct ClientRequest(Box<RequestState>);
+
+impl Deref for ClientRequest {
+    type Target = RequestState;
+
+    fn deref(&self) -> &RequestState {
+        &self.0
+    }
+}
+
+impl DerefMut for ClientRequest {
+    fn deref_mut(&mut self) -> &mut RequestState {
+        &mut self.0
+    }
+}
+
+/// All that the service knows of a request.
+#[derive(Debug)]
+pub struct RequestState {
     pub(crate) id: RequestId,
     pub(crate) receipt: Receipt,
     pub(crate) deadline: Instant,
@@ -69,12 +87,15 @@ impl ClientRequest {
     pub(crate) fn of_service(now: Instant, purpose: PendingRead) -> Self {
         let (receipt, id) =
             (Receipt { operation: CallKind::Other, at: now }, RequestId { connection: ConnectionId(0), number: 0 });
-        Self { read: Some(purpose), ..Self::new(receipt, id, Duration::ZERO) }
+
+        let mut request = Self::new(receipt, id, Duration::ZERO);
+        request.read = Some(purpose);
+        request
     }
 
     pub(crate) fn new(receipt: Receipt, id: RequestId, timeout: Duration) -> Self {
         let (deadline, early_deadline) = (receipt.at.after(timeout), receipt.at.after(timeout * 9 / 10));
-        Self {
+        Self(Box::new(RequestState {
             id,
             receipt,
             deadline,
@@ -87,7 +108,7 @@ impl ClientRequest {
             origin: None,
             audit: Audit::default(),
             waited: Waited::default(),
-        }
+        }))
     }
 
     /// The client that has sent it, which for a gateway is not the connection's other end.
@@ -111,7 +132,7 @@ impl ClientRequest {
         now.since(self.receipt.at) > attempt / 3 && !is_last
     }
 
-    pub(crate) const fn arrival(&self) -> Arrival {
+    pub(crate) fn arrival(&self) -> Arrival {
         Arrival { connection: self.id.connection, origin: self.origin, at: self.receipt.at, waited: self.waited }
     }
 }

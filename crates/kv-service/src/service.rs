@@ -299,16 +299,14 @@ impl Service<KvMachine> for ClientService {
         node: &mut Node<'_>,
         replies: &mut Replies,
     ) {
-        let request = match waiter {
-            Waiting::Client(ClientRequest { read: Some(PendingRead::Order(id)), .. }) => {
-                return self.orders.handle_answer(now, id, &answer);
-            }
-            Waiting::Client(ClientRequest { read: Some(PendingRead::CatchUp), .. }) => {
-                return self.catch_up.handle_answer(now, &answer);
-            }
-            Waiting::Client(request) => request,
-            Waiting::Upkeep => return self.maintenance.handle_answer(now, &answer),
-        };
+        let Waiting::Client(request) = waiter else { return self.maintenance.handle_answer(now, &answer) };
+        if let Some(PendingRead::Order(id)) = request.read {
+            return self.orders.handle_answer(now, id, &answer);
+        }
+        if let Some(PendingRead::CatchUp) = request.read {
+            return self.catch_up.handle_answer(now, &answer);
+        }
+
         self.last_effort = 1;
         // An overloaded node does not read for clients that have stopped waiting.
         let is_late = answer == Answer::ReadReady && now > request.deadline;

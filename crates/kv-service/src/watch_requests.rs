@@ -11,7 +11,7 @@ use raft_node::{ConnectionId, Replies};
 
 use crate::context::Context;
 use crate::errors::{denied, rejection};
-use crate::request::{ClientRequest, PendingRead, RequestId, Waiting};
+use crate::request::{ClientRequest, PendingRead, RequestId, RequestState, Waiting};
 use crate::users::{Callers, Rights};
 use crate::watch::{Filter, Reader, Watches, check_retained};
 
@@ -52,7 +52,7 @@ impl WatchRequests {
         callers: &Callers,
         context: &mut Context<'_, '_>,
     ) -> Result<(), RequestError> {
-        let ClientRequest { id, deadline, .. } = request;
+        let RequestState { id, deadline, .. } = *request;
         self.watches.check_room(&filter)?;
         if (self.leader == Leader::Lost && !callers.is_relayed(id.connection)) || is_outside(context) {
             return Err(no_leader());

@@ -29,17 +29,56 @@ impl<'a> Reader<'a> {
     }
 
     /// Skips so many varints, without checking their sizes.
+    #[inline]
     pub(crate) fn skip_varints(&mut self, count: usize) -> Option<()> {
         for _ in 0..count {
-            self.take(self.rest.iter().position(|byte| *byte < 0x80)? + 1)?;
+            while *self.rest.split_off_first()? >= 0x80 {}
         }
         Some(())
     }
 
-    /// A varint, as postcard writes it.
+    /// A varint, as postcard writes and reads it. Its own decoder is slower, and the header of each write has four.
+    #[inline(always)]
     pub(crate) fn varint(&mut self) -> Option<u64> {
-        let (number, rest) = postcard::take_from_bytes(self.rest).ok()?;
-        self.rest = rest;
-        Some(number)
+        match *self.rest {
+            [small @ ..0x80, ref rest @ ..] => {
+                self.rest = rest;
+                Some(small.into())
+            }
+            _ => self.long_varint(),
+        }
+    }
+
+    fn long_varint(&mut self) -> Option<u64> {
+        let mut number = 0;
+
+        for shift in [0, 7, 14, 21, 28, 35, 42, 49, 56] {
+            let byte = *self.rest.split_off_first()?;
+            number |= u64::from(byte & 0x7f) << shift;
+            if byte < 0x80 {
+                return Some(number);
+            }
+        }
+
+        let top_bit = self.rest.split_off_first().filter(|byte| **byte <= 1)?;
+        Some(number | u64::from(*top_bit) << 63)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_varint_is_read_as_postcard_reads_it() {
+        for (leading, filler) in (0..12).flat_map(|leading| [(leading, 0x80), (leading, 0xd5), (leading, 0xff)]) {
+            for last in [&[][..], &[0], &[1, 9], &[2], &[0x7f, 0x80]] {
+                let bytes = [&vec![filler; leading], last].concat();
+                let mut reader = Reader { rest: &bytes };
+
+                let read = reader.varint().map(|number| (number, reader.rest));
+                assert_eq!(read, postcard::take_from_bytes::<u64>(&bytes).ok(), "{bytes:?}");
+            }
+        }
     }
 }

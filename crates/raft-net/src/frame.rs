@@ -18,6 +18,7 @@ use serde::Serialize;
 pub const PREFIX_BYTES: usize = 20;
 /// How many of these bytes the CRC covers.
 const CHECKED_PREFIX_BYTES: usize = 16;
+const CRC_BYTES: usize = PREFIX_BYTES - CHECKED_PREFIX_BYTES;
 /// How much memory is allocated at once for a frame that is still arriving.
 const RESERVE_STEP_BYTES: usize = 64 << 10;
 
@@ -147,12 +148,19 @@ impl Frame {
         fields.put_u32_le(header_bytes);
         fields.put_u32_le(self.group);
         fields.put_u8(self.kind as u8);
-        let crc = crc32c::crc32c_append(crc32c::crc32c_append(crc32c::crc32c(&prefix), &self.header), &self.payload);
+
+        let start = buffer.len();
         buffer.reserve(size_bytes);
+        buffer.put_u32_le(0);
         buffer.put_slice(&prefix);
-        buffer.put_u32_le(crc);
         buffer.put_slice(&self.header);
         buffer.put_slice(&self.payload);
+
+        // A call of the checksum costs as much as 300 bytes of it, so all that it covers lies together at first.
+        let (_, mut frame) = buffer.split_at_mut(start);
+        let crc = crc32c::crc32c(frame.split_at(CRC_BYTES).1);
+        frame.put_slice(&prefix);
+        frame.put_u32_le(crc);
         Ok(())
     }
 
@@ -162,7 +170,6 @@ impl Frame {
     /// If the bytes are not a valid frame, or it exceeds `limit_bytes`.
     pub fn decode(buffer: &mut BytesMut, limit_bytes: usize) -> Result<Option<Self>, FrameError> {
         let Some(mut prefix) = buffer.get(..PREFIX_BYTES) else { return Ok(None) };
-        let checked = prefix.get(..CHECKED_PREFIX_BYTES).map_or(0, crc32c::crc32c);
         let body_bytes = prefix.get_u32_le();
         let header_bytes = prefix.get_u32_le();
         let group = prefix.get_u32_le();
@@ -183,8 +190,11 @@ impl Frame {
             buffer.reserve((size - buffer.len()).min(RESERVE_STEP_BYTES));
             return Ok(None);
         }
+
+        // As in `encode`, one call checks the prefix and the body.
+        buffer.copy_within(..CHECKED_PREFIX_BYTES, CRC_BYTES);
+        let computed = buffer.get(CRC_BYTES..size).map_or(0, crc32c::crc32c);
         let mut body = take_body(buffer, size);
-        let computed = crc32c::crc32c_append(checked, &body);
         if computed != found {
             return Err(FrameError::Checksum { found, computed });
         }

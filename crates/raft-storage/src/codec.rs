@@ -80,6 +80,7 @@ impl<'a> Fields<'a> {
 }
 
 /// Appends a varint: 7 bits a byte, the lowest first, the top bit set on all but the last.
+#[inline]
 pub(crate) fn put_varint(buffer: &mut Vec<u8>, mut number: u64) {
     while number >= 0x80 {
         buffer.push(number.to_le_bytes()[0] | 0x80);

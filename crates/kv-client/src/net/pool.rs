@@ -4,7 +4,7 @@
 //! A task of its own opens each connection. So all callers share one attempt, and it goes on when they stop waiting: a distant
 //! server is reached even if no caller has the time for its handshake.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
@@ -28,7 +28,7 @@ const HANDSHAKE_ROUND_TRIPS: u32 = 3;
 /// All connections of a client.
 #[derive(Debug)]
 pub(crate) struct Pool {
-    runtimes: Mutex<HashMap<runtime::Id, Servers>>,
+    runtimes: Mutex<Vec<(runtime::Id, Servers)>>,
     opener: Arc<Opener>,
     /// Used for its address in place of TCP.
     pub(crate) in_process: Option<(Arc<str>, InProcess)>,
@@ -276,13 +276,13 @@ impl Pool {
     /// The open connections for requests in this runtime, with their addresses.
     pub(crate) fn connected(&self) -> Vec<(String, Arc<Connection>)> {
         let runtimes = self.runtimes();
-        let servers = runtimes.get(&Handle::current().id()).into_iter().flatten();
+        let servers = of_this_runtime(&runtimes).into_iter().flatten();
         servers.filter_map(|(address, server)| Some((address.clone(), server.slots().open()?))).collect()
     }
 
     /// Uses no open connection for further requests: the next ones shake hands again. Requests in flight keep theirs.
     pub(crate) fn renew(&self) {
-        for server in self.runtimes().values_mut().flat_map(BTreeMap::values_mut) {
+        for server in self.runtimes().iter_mut().flat_map(|(_, servers)| servers.values_mut()) {
             // The addresses of its name are still known.
             *server = ServerConnections::new(Arc::clone(&server.dialer), &self.opener);
         }
@@ -291,20 +291,24 @@ impl Pool {
     /// Whether one of these names is still being looked up, so that no server could be reached yet.
     pub(crate) fn awaits_names(&self, addresses: &[String]) -> bool {
         let runtimes = self.runtimes();
-        let Some(servers) = runtimes.get(&Handle::current().id()) else { return false };
+        let Some(servers) = of_this_runtime(&runtimes) else { return false };
         addresses.iter().any(|address| servers.get(address).is_some_and(|server| !server.dialer.is_resolved()))
     }
 
     fn server(&self, address: &str) -> Result<Arc<ServerConnections>, String> {
-        let (mut runtimes, runtime) = (self.runtimes(), Handle::current().id());
-        if !runtimes.contains_key(&runtime) {
-            // A runtime that has ended has closed its connections.
-            runtimes.retain(|_, servers| servers.values().any(|server| server.is_in_use()));
-        }
-        let servers = runtimes.entry(runtime).or_default();
-        if let Some(server) = servers.get(address) {
+        let mut runtimes = self.runtimes();
+        if let Some(server) = of_this_runtime(&runtimes).and_then(|servers| servers.get(address)) {
             return Ok(Arc::clone(server));
         }
+
+        let runtime = Handle::current().id();
+        if of_this_runtime(&runtimes).is_none() {
+            // A runtime that has ended has closed its connections.
+            runtimes.retain(|(_, servers)| servers.values().any(|server| server.is_in_use()));
+            runtimes.push((runtime, Servers::new()));
+        }
+
+        let (_, servers) = runtimes.iter_mut().find(|(id, _)| *id == runtime).expect("it was added if it was missing");
         if servers.len() >= MAX_SERVERS {
             servers.retain(|_, server| server.is_in_use());
         }
@@ -322,9 +326,15 @@ impl Pool {
         Ok(server)
     }
 
-    fn runtimes(&self) -> MutexGuard<'_, HashMap<runtime::Id, Servers>> {
+    fn runtimes(&self) -> MutexGuard<'_, Vec<(runtime::Id, Servers)>> {
         self.runtimes.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// Nearly all programs have one runtime, so a search is faster than a hash.
+fn of_this_runtime(runtimes: &[(runtime::Id, Servers)]) -> Option<&Servers> {
+    let current = Handle::current().id();
+    runtimes.iter().find_map(|(id, servers)| (*id == current).then_some(servers))
 }
 
 #[cfg(test)]
@@ -375,7 +385,7 @@ mod tests {
         let pool = pool();
         let server = ServerConnections::new(Arc::new(Dialer::with_lookup(ADDRESS, lookup)), &pool.opener);
         let servers = BTreeMap::from([(ADDRESS.to_owned(), server)]);
-        pool.runtimes().insert(Handle::current().id(), servers);
+        *pool.runtimes() = vec![(Handle::current().id(), servers)];
 
         // A paused clock moves only once the lookup has begun.
         tokio::time::pause();
@@ -395,7 +405,7 @@ mod tests {
         for port in 0..2 * MAX_SERVERS {
             pool.server(&format!("127.0.0.1:{port}")).unwrap();
         }
-        let servers: usize = pool.runtimes().values().map(BTreeMap::len).sum();
+        let servers: usize = pool.runtimes().iter().map(|(_, servers)| servers.len()).sum();
         assert!(servers <= MAX_SERVERS);
     }
 }

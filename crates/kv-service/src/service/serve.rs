@@ -10,7 +10,7 @@ use super::ClientService;
 use crate::context::Context;
 use crate::errors::request_error;
 use crate::reads::{StoreReader, request_read};
-use crate::request::{ClientRequest, PendingRead, Waiting};
+use crate::request::{ClientRequest, PendingRead, RequestState, Waiting};
 use crate::users::Rights;
 use crate::watch::Filter;
 use crate::{backup, cluster, level, members, memory, recording, redis_data};
@@ -44,7 +44,7 @@ impl ClientService {
         rights: Rights,
         context: &mut Context<'_, '_>,
     ) -> Result<(), RequestError> {
-        let ClientRequest { id, deadline, early_deadline, .. } = request;
+        let RequestState { id, deadline, early_deadline, .. } = *request;
         let now = context.now;
         match call {
             ApiCall::Write { envelope, encoded } => self.propose(request, &envelope, encoded, context)?,

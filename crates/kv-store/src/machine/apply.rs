@@ -146,8 +146,12 @@ impl KvStore {
 
     /// `Err` is a refusal of this attempt, which is not kept.
     fn apply_entry(&mut self, bytes: &Bytes) -> Result<Step, Refusal> {
-        let entry = LogEntry::decode(bytes).ok().filter(|entry| entry.level() <= self.feature_level);
-        Ok(Step::Done(match entry.ok_or(Refusal::Unreadable)? {
+        let entry = match LogEntry::decode(bytes) {
+            Ok(entry) if entry.level() <= self.feature_level => entry,
+            Ok(_) | Err(_) => return Err(Refusal::Unreadable),
+        };
+
+        Ok(Step::Done(match entry {
             LogEntry::Write { sender, envelope } => {
                 return self.apply_write(sender.unwrap_or(Identity::ANONYMOUS), envelope);
             }

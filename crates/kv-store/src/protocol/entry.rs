@@ -70,7 +70,7 @@ impl LogEntry {
     ///
     /// # Errors
     /// Whatever the bytes, an [`EnvelopeError`] and never a panic.
-    #[inline]
+    #[inline(always)]
     pub fn decode(bytes: &Bytes) -> Result<Self, EnvelopeError> {
         let (sender, envelope) = match **bytes {
             [MAINTENANCE_VERSION, ref rest @ ..] => return decode_whole(rest).map(Self::Maintenance),

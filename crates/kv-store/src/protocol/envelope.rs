@@ -67,7 +67,7 @@ impl AnyEnvelope {
     }
 
     /// Reads the envelope in `part`, which is the end of `bytes`. Keys, values and principal share the memory of `bytes`.
-    #[inline]
+    #[inline(always)]
     pub(super) fn decode(bytes: &Bytes, part: &[u8]) -> Result<Self, EnvelopeError> {
         match *part {
             [ENVELOPE_VERSION, ref rest @ ..] => {
@@ -206,7 +206,7 @@ pub enum EnvelopeError {
 }
 
 /// Reads postcard. Trailing bytes are an error.
-#[inline]
+#[inline(always)]
 pub(super) fn decode_whole<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, EnvelopeError> {
     match postcard::take_from_bytes(bytes).map_err(EnvelopeError::Command)? {
         (fields, []) => Ok(fields),
@@ -215,7 +215,7 @@ pub(super) fn decode_whole<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T,
 }
 
 /// Reads session and principal from `part`, which is the end of `bytes` after the version. Returns them and the rest.
-#[inline]
+#[inline(always)]
 fn decode_header<'a>(bytes: &Bytes, part: &'a [u8]) -> Result<(SessionHeader, Principal, &'a [u8]), EnvelopeError> {
     let truncated = || EnvelopeError::Truncated { size_bytes: bytes.len() };
     let mut reader = Reader { rest: part };
@@ -224,11 +224,14 @@ fn decode_header<'a>(bytes: &Bytes, part: &'a [u8]) -> Result<(SessionHeader, Pr
     if principal_bytes > MAX_PRINCIPAL_BYTES {
         return Err(EnvelopeError::PrincipalTooLong { size_bytes: principal_bytes });
     }
-    let principal = Principal(bytes.slice_ref(reader.take(principal_bytes).ok_or_else(truncated)?));
+
+    let name = reader.take(principal_bytes).ok_or_else(truncated)?;
+    let principal = if name.is_empty() { Principal::nobody() } else { Principal(bytes.slice_ref(name)) };
     Ok((session, principal, reader.rest))
 }
 
 /// The bytes of the [`Command`] in an envelope; `None` if it holds none.
+#[inline]
 pub(super) fn command_of(envelope: &[u8]) -> Option<&[u8]> {
     let mut reader = Reader { rest: envelope };
     reader.array::<FIXED_BYTES>().filter(|[version, ..]| *version == ENVELOPE_VERSION)?;
@@ -243,6 +246,7 @@ pub(super) fn session_of(envelope: &[u8]) -> Option<SessionHeader> {
     session(&mut Reader { rest })
 }
 
+#[inline(always)]
 fn session(reader: &mut Reader<'_>) -> Option<SessionHeader> {
     let client = ClientId(reader.array().map(u64::from_le_bytes)?);
     let birth = reader.array().map(u64::from_le_bytes)?;

@@ -209,13 +209,20 @@ const MAX_SHORT_BITS: u32 = 56;
 
 /// Writes seven bits per byte, like a common varint, but the size comes first: as so many trailing zeros of the first byte as
 /// further bytes follow. So a number is read in one step, whatever its size. After a zero byte come all 64 bits.
-#[inline]
+#[inline(always)]
 fn put_number(buffer: &mut Vec<u8>, number: u64) {
+    match u8::try_from(number) {
+        Ok(small @ ..0x80) => buffer.push(small << 1 | 1),
+        _ => put_long_number(buffer, number),
+    }
+}
+
+fn put_long_number(buffer: &mut Vec<u8>, number: u64) {
     if number >> MAX_SHORT_BITS != 0 {
         buffer.push(0);
         return buffer.extend_from_slice(&number.to_le_bytes());
     }
-    let further = (number | 1).ilog2() / 7;
+    let further = number.ilog2() / 7;
     let end = buffer.len() + 1 + further as usize;
     buffer.extend_from_slice(&((number << 1 | 1) << further).to_le_bytes());
     buffer.truncate(end);
@@ -227,6 +234,14 @@ struct Fields<'a>(&'a [u8]);
 impl<'a> Fields<'a> {
     #[inline]
     fn number(&mut self) -> u64 {
+        // Most have one byte.
+        if let [first, ref rest @ ..] = *self.0
+            && first & 1 == 1
+        {
+            self.0 = rest;
+            return u64::from(first >> 1);
+        }
+
         let word = self.word();
         let size_bytes = word.trailing_zeros() + 1;
         let (size_bytes, number) = match size_bytes {

@@ -18,7 +18,6 @@
 
 use std::collections::VecDeque;
 
-use bytes::BufMut;
 use xxhash_rust::xxh3::{Xxh3, xxh3_128};
 
 use super::version::{Present, Version};
@@ -43,7 +42,9 @@ impl KeyHash {
         let size_bytes = parts.iter().map(|part| part.len()).sum();
         let hash = if let Some(together) = [0; TOGETHER_BYTES].get_mut(..size_bytes) {
             let mut rest = &mut *together;
-            parts.iter().for_each(|part| rest.put_slice(part));
+            for part in parts {
+                rest.split_off_mut(..part.len()).expect("the parts are counted").copy_from_slice(part);
+            }
             xxh3_128(together)
         } else {
             let mut hasher = Xxh3::new();

@@ -126,6 +126,7 @@ impl BorrowedCommand<'_> {
     ///
     /// # Panics
     /// If it was not decoded from `bytes`.
+    #[inline(always)]
     pub(crate) fn within(self, bytes: &Bytes) -> Command {
         let share = |part: &[u8]| bytes.slice_ref(part);
         match self {

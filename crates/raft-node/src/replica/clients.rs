@@ -223,7 +223,12 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     /// Delivers the answers that the topics have left.
     pub(super) fn answer_requests(&mut self) {
+        if self.shared.answers.is_empty() {
+            return;
+        }
+
         let mut answers = std::mem::take(&mut self.shared.answers);
+        self.answers.reserve(answers.len());
         for (request, answer) in answers.drain(..) {
             let Some(PendingRequest { kind, requester, timeout, deadline }) = self.pending.take(request) else {
                 continue;

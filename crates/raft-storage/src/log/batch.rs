@@ -47,7 +47,7 @@
 //! compress their values.
 
 use bytes::Bytes;
-use raft_core::{ClusterTime, Entry, LogIndex, LogPosition, Payload, Term};
+use raft_core::{ClusterTime, Configuration, Entry, LogIndex, LogPosition, Payload, Term};
 
 use crate::codec::{Fields, MAX_VARINT_BYTES, put_at, put_varint};
 use crate::configuration::{encode_configuration, take_configuration};
@@ -334,6 +334,7 @@ impl BatchBuilder {
     }
 
     /// Whether `entry` can be added. A batch holds entries of one term, and at most `limit_bytes` or a single entry.
+    #[inline]
     pub(crate) fn takes(&self, entry: &Entry, limit_bytes: usize) -> bool {
         let size_bytes = self.size_bytes() + MAX_AROUND_PAYLOAD_BYTES + payload_bytes(entry);
         self.records.is_empty() || (entry.position.term == self.start.term && size_bytes <= limit_bytes)
@@ -343,6 +344,7 @@ impl BatchBuilder {
     ///
     /// # Errors
     /// [`WriteError::EntryTooLarge`]; then the batch is unchanged.
+    #[inline]
     pub(crate) fn push(&mut self, entry: &Entry) -> Result<(), WriteError> {
         let payload_bytes = payload_bytes(entry);
         if payload_bytes > MAX_ENTRY_BYTES {
@@ -358,8 +360,8 @@ impl BatchBuilder {
             Payload::Configuration(_) => KIND_CONFIGURATION,
         };
         self.records.push(self.buffer.len());
-        self.buffer.extend_from_slice(&[0; RECORD_CRC_BYTES]);
-        self.buffer.push(kind);
+        // The checksum is left to `seal`.
+        self.buffer.extend_from_slice(&[0, 0, 0, 0, kind]);
         put_varint(&mut self.buffer, entry.stamp.0.wrapping_sub(self.start.stamp.0));
         put_varint(&mut self.buffer, payload_bytes as u64);
         match &entry.payload {
@@ -389,14 +391,18 @@ impl BatchBuilder {
     }
 }
 
+#[inline]
 fn payload_bytes(entry: &Entry) -> usize {
     match &entry.payload {
         Payload::Noop => 0,
         Payload::Command(command) => command.len(),
-        Payload::Configuration(configuration) => {
-            let mut bytes = Vec::new();
-            encode_configuration(configuration, &mut bytes);
-            bytes.len()
-        }
+        Payload::Configuration(configuration) => configuration_bytes(configuration),
     }
+}
+
+#[cold]
+fn configuration_bytes(configuration: &Configuration) -> usize {
+    let mut bytes = Vec::new();
+    encode_configuration(configuration, &mut bytes);
+    bytes.len()
 }

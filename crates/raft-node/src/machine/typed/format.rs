@@ -70,8 +70,15 @@ pub(crate) enum Outcome {
 }
 
 /// An encoded `Outcome` and what follows it. Every replica keeps it for a retry, and a short one needs no allocation.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EncodedReply(SmallVec<[u8; 32]>);
+
+/// The derived one would copy byte by byte.
+impl Clone for EncodedReply {
+    fn clone(&self) -> Self {
+        Self(SmallVec::from_slice(&self.0))
+    }
+}
 
 impl EncodedReply {
     pub(super) fn of(outcome: &Outcome) -> Self {
@@ -96,7 +103,7 @@ impl EncodedReply {
 
 impl From<EncodedReply> for Bytes {
     fn from(reply: EncodedReply) -> Self {
-        reply.0.into_boxed_slice().into()
+        if reply.0.spilled() { reply.0.into_boxed_slice().into() } else { Self::copy_from_slice(&reply.0) }
     }
 }
 
@@ -106,15 +113,16 @@ fn begin<B: Extend<u8>>(mut bytes: B, header: &impl Serialize) -> B {
 }
 
 pub(crate) fn command(envelope: &Envelope, encoded: &[u8]) -> Bytes {
-    let mut bytes = begin(Vec::with_capacity(MAX_ENVELOPE_BYTES + encoded.len()), envelope);
-    bytes.extend_from_slice(encoded);
-    bytes.into()
+    let mut header = [0; MAX_ENVELOPE_BYTES];
+    let header = postcard::to_slice(&(MAGIC, envelope), &mut header).expect("the longest header fits");
+    [header, encoded].concat().into()
 }
 
 pub(super) fn snapshot(header: &impl Serialize, state: &impl Serialize) -> Result<Bytes, String> {
     encode_onto(begin(Vec::new(), header), state).map(Bytes::from)
 }
 
+#[inline]
 pub(crate) fn split<H: DeserializeOwned>(bytes: &[u8]) -> Option<(H, &[u8])> {
     postcard::take_from_bytes(bytes.strip_prefix(&MAGIC)?).ok()
 }

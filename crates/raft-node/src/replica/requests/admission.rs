@@ -129,6 +129,15 @@ impl Admission {
         !self.arrived.is_empty() || self.queue.can_pop(|next| window.has_room(now, next))
     }
 
+    pub(super) fn has_waiting(&self) -> bool {
+        !self.arrived.is_empty() || !self.queue.is_empty()
+    }
+
+    /// How many commands have not been offered to the window yet.
+    pub(super) fn arrivals(&self) -> usize {
+        self.arrived.len()
+    }
+
     /// Takes the next command, if it `may_go`.
     pub(super) fn next(&mut self, now: Instant, may_go: impl Fn(&QueuedCommand) -> bool) -> Option<QueuedCommand> {
         if let Some(command) = self.arrived.pop_front_if(|command| may_go(command)) {

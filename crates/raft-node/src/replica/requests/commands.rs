@@ -65,7 +65,7 @@ impl Commands {
     /// Appends waiting commands to this leader's log, or forwards them to the leader, while the window has room.
     /// `as_leader` is why this server would append none.
     pub(super) fn propose(&mut self, shared: &mut Shared, forwards: &mut Forwards, as_leader: Option<Failure>) {
-        loop {
+        while self.admission.has_waiting() {
             let batch = self.take_batch(shared, as_leader);
             let Some(leader) = shared.leader().filter(|_| !batch.is_empty()) else { return };
 
@@ -81,7 +81,7 @@ impl Commands {
     fn take_batch(&mut self, shared: &mut Shared, as_leader: Option<Failure>) -> Vec<QueuedCommand> {
         let now = shared.now;
         let window = if shared.is_leader() { &mut self.log_window } else { &mut self.forward_window };
-        let mut batch = Vec::new();
+        let mut batch = Vec::with_capacity(self.admission.arrivals());
         let mut size_bytes = 0;
 
         while size_bytes < MAX_BATCH_BYTES {

@@ -138,11 +138,11 @@ impl Window {
         }
 
         // Behind a full window, a command with little time left would be done for nothing.
-        let affordable = command.deadline.since(now) / 2;
+        let time_left = command.deadline.since(now);
         if self.is_draining {
             size = self.least_size;
-        } else if affordable < self.target() {
-            size = self.scaled(size, affordable, self.target());
+        } else if time_left < 2 * MAX_TARGET && time_left / 2 < self.target() {
+            size = self.scaled(size, time_left / 2, self.target());
         }
 
         self.in_flight < size || command.ticket.cost <= self.spare
