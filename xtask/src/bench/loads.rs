@@ -3,7 +3,7 @@
 use anyhow::Result;
 use raftd_local::child::bound_to_us;
 
-use super::measure::Bench;
+use super::measure::{Bench, Window};
 use super::nodes::Nodes;
 use super::part::Part;
 use super::results::{Figures, ONLY_STEP, Point};
@@ -12,7 +12,7 @@ use super::tools::output_of;
 
 /// Requests in flight: a single client, a busy application, and enough to saturate every system.
 pub(crate) const SINGLE: u64 = 1;
-const BUSY: u64 = 64;
+pub(crate) const BUSY: u64 = 64;
 pub(crate) const SATURATED: u64 = 1_024;
 
 /// The `who` of the lower bound.
@@ -35,11 +35,37 @@ impl Bench {
 
                 // On a new cluster, the snapshots come at the same points in every round.
                 let nodes = self.start(programs)?;
-                let window = if system == System::Raftd { self.effort.cycle } else { self.effort.long };
-                points.push(Point::new(system, SATURATED, window.measure(&nodes, SATURATED, &load)?));
+                points.push(Point::new(system, SATURATED, self.sustained(system).measure(&nodes, SATURATED, &load)?));
+
+                // By now the log has files to reuse.
+                nodes.wait_for_snapshots();
+                points.push(Point::new(
+                    system,
+                    SINGLE,
+                    self.effort.medium.measure(&nodes, SINGLE, &load)?.of_a("later"),
+                ));
             }
         }
         Ok(points)
+    }
+
+    /// Measures sustained writes of 16 KB, likewise.
+    pub(crate) fn large_values(&self) -> Result<Vec<Point>> {
+        let load = ["--kind=put", "--keys=1000", "--value-bytes=16000"];
+        let mut points = Vec::new();
+        for _ in 0..self.effort.rounds {
+            for programs in self.programs_for(Part::LargeValues) {
+                let nodes = self.start(programs)?;
+                let figures = self.sustained(programs.system).measure(&nodes, BUSY, &load)?;
+                points.push(Point::new(programs.system, BUSY, figures));
+            }
+        }
+        Ok(points)
+    }
+
+    /// A window that includes the system's snapshots.
+    fn sustained(&self, system: System) -> Window {
+        if system == System::Raftd { self.effort.cycle } else { self.effort.long }
     }
 
     /// Measures the lower bound of one write: round trips and `fdatasync`.

@@ -198,6 +198,7 @@ fn measure_part<'a>(bench: &'a Bench, part: Part, filled: &mut Vec<Nodes<'a>>) -
     }
     match part {
         Part::Put => bench.writes(),
+        Part::LargeValues => bench.large_values(),
         Part::Get | Part::Local | Part::Mix => bench.reads(part, filled),
         Part::EtcdApi => bench.etcd_api(),
         Part::Redis => bench.redis(),

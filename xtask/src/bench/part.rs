@@ -9,6 +9,8 @@ use serde::{Deserialize, Serialize};
 pub(crate) enum Part {
     /// Writes
     Put,
+    /// Sustained writes of 16 KB, which the disk limits
+    LargeValues,
     /// Linearizable reads
     Get,
     /// Local reads at the leader
@@ -62,6 +64,7 @@ impl Part {
     pub(crate) const fn title(self) -> &'static str {
         match self {
             Self::Put => "Writes",
+            Self::LargeValues => "Writes of 16 KB",
             Self::Get => "Linearizable reads",
             Self::Local => "Local reads",
             Self::Mix => "Nine linearizable reads for each write",

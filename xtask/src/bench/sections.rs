@@ -2,7 +2,7 @@
 
 use super::block::Block;
 use super::curves::{self, Curve};
-use super::loads::{FLOOR, SATURATED, SINGLE};
+use super::loads::{BUSY, FLOOR, SATURATED, SINGLE};
 use super::overload_sections::{OVERLOAD_METHOD, PROTOCOLS_METHOD, RECONNECT_METHOD, overload, protocols, reconnect};
 use super::part::Part;
 use super::plot::{Line, Scale, draw, draw_bars};
@@ -15,6 +15,7 @@ pub(crate) fn blocks(part: Part, section: &Section) -> Vec<Block> {
     let mut blocks = vec![Block::Text(method(part).to_owned())];
     blocks.extend(match part {
         Part::Put => writes(section),
+        Part::LargeValues => large_values(section),
         Part::Get | Part::Local | Part::Mix => reads(part, section),
         Part::EtcdApi => etcd_api(section),
         Part::Redis => redis(section),
@@ -40,6 +41,9 @@ pub(crate) fn blocks(part: Part, section: &Section) -> Vec<Block> {
 const fn method(part: Part) -> &'static str {
     match part {
         Part::Put => "Each round starts with empty stores. The rate with 1,024 in flight is the sustained one.",
+        Part::LargeValues => {
+            "These are sustained writes of 16,000 bytes to 1,000 keys, with 64 in flight. Three copies of a value are 48,000 bytes."
+        }
         Part::Get => {
             "The store is filled by single writes, since etcd before 3.6 reads more slowly after large transactions."
         }
@@ -106,7 +110,8 @@ fn writes(section: &Section) -> Vec<Block> {
         Row::new("median latency, ms", "p50_us", Unit::THOUSANDS),
         Row::new("p99, ms", "p99_us", Unit::THOUSANDS),
         Row::new("CPU time, µs", "servers.cpu_us_per_op", Unit::WHOLE),
-        Row::new("bytes to disk", "servers.disk_bytes_per_op", Unit::WHOLE),
+        Row::new("bytes to disk, on a new cluster", "servers.disk_bytes_per_op", Unit::WHOLE),
+        Row::new("bytes to disk, after the sustained writes", "later.servers.disk_bytes_per_op", Unit::WHOLE),
     ];
     let sustained = [
         Row::new("median latency, ms", "p50_us", Unit::THOUSANDS),
@@ -119,9 +124,29 @@ fn writes(section: &Section) -> Vec<Block> {
     blocks.push(table("a single write", section, &single.map(|row| row.at(SINGLE))));
     blocks.extend(floor(section));
     blocks.push(table("sustained writes", section, &sustained.map(|row| row.at(SATURATED))));
+    blocks.extend(snapshot_share(section, SATURATED));
     blocks.extend(windows(section));
     blocks.extend(ceiling(section));
     blocks
+}
+
+fn large_values(section: &Section) -> Vec<Block> {
+    let rows = [
+        Row::new("per second", "ops_per_s", Unit::WHOLE),
+        Row::new("median latency, ms", "p50_us", Unit::THOUSANDS),
+        Row::new("p99, ms", "p99_us", Unit::THOUSANDS),
+        Row::new("bytes to disk per write", "servers.disk_bytes_per_op", Unit::WHOLE),
+        Row::new("peak memory, MiB", "servers.peak_resident_bytes", Unit::MIB),
+    ];
+
+    let mut blocks = vec![table("writes", section, &rows.map(|row| row.at(BUSY)))];
+    blocks.extend(snapshot_share(section, BUSY));
+    blocks
+}
+
+fn snapshot_share(section: &Section, at: u64) -> Option<Block> {
+    let bytes = section.median(System::Raftd.name(), at, "servers.snapshot_bytes_per_op")?;
+    Some(Block::Text(format!("Of raftd's bytes to disk, {} per write were snapshots.", number(bytes, 0))))
 }
 
 fn floor(section: &Section) -> Option<Block> {

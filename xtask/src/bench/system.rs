@@ -109,7 +109,7 @@ impl System {
     /// its memory.
     pub(crate) const fn has(self, part: Part) -> bool {
         match part {
-            Part::Put | Part::Local | Part::Million => true,
+            Part::Put | Part::LargeValues | Part::Local | Part::Million => true,
             Part::Get
             | Part::Mix
             | Part::EtcdApi

@@ -50,7 +50,7 @@ pub(crate) const fn of_part(part: Part) -> &'static [Tool] {
         Part::RoundTrips => &[ETCDCTL, IP],
         Part::Overload => &[IP, MKFS],
         Part::OverloadProtocols => &[IP],
-        Part::Put | Part::Get | Part::Local | Part::Mix | Part::EtcdApi => &[],
+        Part::Put | Part::LargeValues | Part::Get | Part::Local | Part::Mix | Part::EtcdApi => &[],
         Part::Failover | Part::FailoverEqual | Part::Million | Part::Memory | Part::Reconnect => &[],
         Part::Nodes | Part::Connections | Part::Keys | Part::Values | Part::Followers => &[],
     }
