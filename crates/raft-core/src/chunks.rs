@@ -64,6 +64,7 @@ impl OutgoingSnapshot {
     /// When the latest chunk may be sent; `None` if it is sent, or the window is full.
     pub(crate) fn due(&self, config: &Config) -> Option<Instant> {
         let Chunk::Due(due) = self.chunk else { return None };
+
         // After a loss, one chunk finds out whether more would get through.
         let window_chunks = if self.losses > 0 { 1 } else { WINDOW_CHUNKS };
         let window_bytes = window_chunks.saturating_mul(config.snapshot_chunk_bytes).min(config.max_inflight_bytes);
@@ -81,12 +82,15 @@ impl OutgoingSnapshot {
     pub(crate) fn should_ask(&mut self, now: Instant, config: &Config, round: ReadRound, confirmed: ReadRound) -> bool {
         // So that a leader whose own disk is stalled does not ask its driver for the same chunk over and over.
         const MAX_DOUBLINGS: u32 = 3;
+
         let patience = config.election_timeout_min * (1 << self.losses.min(MAX_DOUBLINGS));
+
         self.doubt = match self.doubt {
             Doubt::None(moved) if self.is_in_flight() && now.since(moved) >= patience => Doubt::Overdue(round),
             Doubt::Overdue(awaited) if confirmed >= awaited => Doubt::Asking,
             Doubt::None(_) | Doubt::Overdue(_) | Doubt::Asking => self.doubt,
         };
+
         self.doubt == Doubt::Asking
     }
 
@@ -95,6 +99,7 @@ impl OutgoingSnapshot {
         self.offset = self.stored;
         self.chunk = Chunk::Sent;
         self.doubt = Doubt::Asking;
+
         // The link failed; the snapshot's file is not to blame.
         self.losses = 0;
     }
@@ -138,10 +143,12 @@ impl IncomingSnapshot {
         if is_question || has_arrived {
             return false;
         }
+
         self.waiting.insert(offset, chunk);
         if self.waiting.len() > WINDOW_CHUNKS {
             self.waiting.pop_last();
         }
+
         self.waiting.contains_key(&offset)
     }
 
@@ -150,10 +157,12 @@ impl IncomingSnapshot {
         if self.storing_to.is_some() {
             return None;
         }
+
         let chunk = self.waiting.remove(&self.stored)?;
         let end = self.stored + chunk.data.len() as u64;
         self.storing_to = Some(end);
         self.waiting.retain(|offset, _| *offset >= end);
+
         Some(chunk)
     }
 }

@@ -22,7 +22,9 @@ pub(crate) fn advance_commit(shared: &mut Shared, leader: &mut Leader) -> Next {
     if leader.lease.defers_commit(shared.now) {
         return Next::Stay;
     }
+
     loop {
+        // Only what is on disk counts, on the leader too: a crash must not take an entry away from the majority.
         let own = shared.durability.durable_index();
         let Some(held) = leader.reached_by_quorum(shared, own, |progress| progress.matched) else { return Next::Stay };
         // §3.6.2: only entries of the leader's own term are committed by counting, and earlier ones with them. The
@@ -35,6 +37,8 @@ pub(crate) fn advance_commit(shared: &mut Shared, leader: &mut Leader) -> Next {
             note_uninformed(shared, leader);
         }
         reads::answer_confirmed(shared, leader);
+
+        // Leaving a joint configuration changes who forms a majority, so the loop counts again.
         if !membership_change::leave_joint(shared, leader) {
             return membership_change::step_down_if_removed(shared, leader);
         }
@@ -71,18 +75,23 @@ pub(crate) fn handle_matched(shared: &mut Shared, leader: &mut Leader, from: Nod
         shared.report(from, ProtocolViolation::AcknowledgedUnknown { index });
         return Next::Stay;
     }
+
     let Some(progress) = leader.progress.get_mut(&from) else { return Next::Stay };
     let moved = progress.acknowledge(index, shared.log.base().index, shared.now);
+
     // Replies after a majority's commit nothing more.
     let next = if moved && index > shared.commit_index() { advance_commit(shared, leader) } else { Next::Stay };
     if next != Next::Stay {
         return next;
     }
+
     if let Some(progress) = leader.progress.get_mut(&from) {
         replication::send_entries(shared, &mut leader.rate_limiter, from, progress);
     }
+
     if moved && leader.transfer.is_some_and(|transfer| transfer.to == from) {
         transfer::send_timeout_now_if_caught_up(shared, leader);
     }
+
     Next::Stay
 }

@@ -188,6 +188,7 @@ impl Config {
         if self.heartbeat_interval.is_zero() || self.heartbeat_interval * 2 >= self.election_timeout_min {
             return Err(StartError::HeartbeatTooSlow);
         }
+
         let limits = [
             self.max_append_bytes,
             self.max_inflight_messages,
@@ -201,6 +202,7 @@ impl Config {
         if limits.contains(&0) || snapshot_limits.contains(&0) {
             return Err(StartError::LimitZero);
         }
+
         Ok(())
     }
 }
@@ -210,6 +212,7 @@ impl Restored {
     pub(crate) fn check(&self, outline: Option<&[Entry]>) -> Result<(), StartError> {
         let outlined = outline.map_or(0, |outline| outline.len() + 1);
         let known = || outline.unwrap_or_default().iter().chain(&self.entries).map(|entry| entry.position);
+
         let mut last = self.base;
         for (place, position) in known().enumerate() {
             let expected = last.index.next();
@@ -219,12 +222,15 @@ impl Restored {
             }
             last = position;
         }
+
         if self.entries.is_empty() && last != self.base {
             return Err(StartError::LogBroken { expected: last.index.next() });
         }
+
         if last.term > self.hard_state.term {
             return Err(StartError::HardStateBehindLog { term: self.hard_state.term, log_term: last.term });
         }
+
         // The snapshot must include what was compacted, and end at a position of the log.
         let snapshot = self.snapshot.as_ref().map(|snapshot| snapshot.last);
         let covered = snapshot.unwrap_or(LogPosition::ORIGIN);
@@ -232,6 +238,7 @@ impl Restored {
         if covered.index > last.index || ours.is_none_or(|ours| ours.term != covered.term) {
             return Err(StartError::SnapshotApart { base: self.base, snapshot });
         }
+
         Ok(())
     }
 }

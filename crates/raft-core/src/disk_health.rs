@@ -52,17 +52,20 @@ pub(crate) fn relinquish_if_stalled(shared: &mut Shared, leader: &mut Leader) ->
         leader.relinquishing_since = None;
         return Next::Stay;
     }
+
     let reason = Reason::DiskStalled { waited };
     let since = *leader.relinquishing_since.get_or_insert(shared.now);
     if shared.now.since(since) >= longest {
         return Next::Follower { leader: None, reason };
     }
+
     if leader.transfer.is_none()
         && let Some(to) = transfer::best_target(shared, leader)
     {
         transfer::begin(shared, leader, to, TransferReason::DiskStalled);
         shared.emit(Effect::HandsOver { to, reason });
     }
+
     Next::Stay
 }
 

@@ -131,11 +131,14 @@ impl Durability {
         let write = self.pending();
         assert!(write.entries.is_empty(), "a step truncates before it appends");
         write.truncate_from = Some(from);
+
+        // Neither the disk nor a write in flight vouches for the truncated entries any longer.
         let end = from.previous();
         self.durable_index = self.durable_index.min(end);
         for write in &mut self.inflight_writes {
             write.durable_after = write.durable_after.min(end);
         }
+
         // A message that names a truncated position is never sent.
         self.waiting.retain(|(_, _, message)| promised_index(&message.body).is_none_or(|index| index < from));
     }
@@ -148,11 +151,13 @@ impl Durability {
             "a step restarts the log before it truncates or appends"
         );
         write.restart_after = Some(base);
+
         // Base is durable with its snapshot; unconfirmed writes belong to the discarded log.
         self.durable_index = base.index;
         for write in &mut self.inflight_writes {
             write.durable_after = base.index;
         }
+
         self.waiting.retain(|(_, _, message)| promised_index(&message.body).is_none());
     }
 
@@ -160,6 +165,7 @@ impl Durability {
     pub(crate) fn take_write(&mut self, last_index: LogIndex, now: Instant) -> Option<Write> {
         let write = self.pending.take()?;
         self.issued = write.number;
+
         let size_bytes = write.entries.iter().map(Entry::size_bytes).sum();
         self.unsynced_bytes += size_bytes;
         self.inflight_writes.push_back(InflightWrite {
@@ -168,6 +174,7 @@ impl Durability {
             since: now,
             size_bytes,
         });
+
         Some(write)
     }
 
@@ -177,12 +184,14 @@ impl Durability {
     /// If there is no such write: a bug of the driver, which would count entries that are not durable.
     pub(crate) fn confirm(&mut self, number: WriteNumber) {
         assert!(number <= self.issued, "write #{} was confirmed but does not exist", number.0);
+
         while self.inflight_writes.front().is_some_and(|write| write.number <= number)
             && let Some(write) = self.inflight_writes.pop_front()
         {
             self.durable_index = write.durable_after;
             self.unsynced_bytes -= write.size_bytes;
         }
+
         self.persisted = self.persisted.max(number);
     }
 
@@ -197,6 +206,7 @@ impl Durability {
         if index <= self.durable_index {
             return self.persisted;
         }
+
         let inflight_writes = self.inflight_writes.iter().find(|write| write.durable_after >= index);
         inflight_writes.map_or(WriteNumber(self.issued.0 + 1), |write| write.number)
     }
@@ -207,11 +217,13 @@ impl Durability {
         if needed <= self.persisted {
             return Some(message);
         }
+
         // A leader asks repeatedly whether its last entry has arrived.
         let is_repeated = self.waiting.last().is_some_and(|(_, other, waiting)| *other == to && *waiting == message);
         if self.waiting.len() < MAX_WAITING_MESSAGES && !is_repeated {
             self.waiting.push((needed, to, message));
         }
+
         None
     }
 
@@ -220,8 +232,10 @@ impl Durability {
     pub(crate) fn take_released(&mut self) -> impl Iterator<Item = (Recipient, Message)> {
         let persisted = self.persisted;
         let is_released = move |(needed, ..): &(WriteNumber, Recipient, Message)| *needed <= persisted;
+
         let released = self.waiting.iter().filter(|waiting| is_released(waiting));
         let mut furthest = released.filter_map(|(.., message)| acknowledged_index(message)).max();
+
         let released = self.waiting.extract_if(.., move |waiting| is_released(waiting));
         released.map(|(_, to, message)| (to, message)).filter(move |(_, message)| match acknowledged_index(message) {
             None => true,

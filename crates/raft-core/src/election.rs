@@ -40,9 +40,12 @@ pub(crate) fn become_follower(shared: &mut Shared, leader: Option<NodeId>) -> Fo
 pub(crate) fn become_pre_candidate(shared: &mut Shared) -> (PreCandidate, Next) {
     let poll = Poll(shared.last_poll.0 + 1);
     shared.last_poll = poll;
+
     let mut votes = Votes::default();
     votes.record(shared.id(), decide_by_log(shared, shared.log.last_position()));
+
     shared.send_to_voters(&Body::PreVote { poll, last_log: shared.log.last_position() });
+
     let next = after_pre_vote(shared, &votes);
     (PreCandidate { poll, votes, election_deadline: shared.random_election_deadline() }, next)
 }
@@ -112,6 +115,7 @@ pub(crate) fn handle_reachable(shared: &mut Shared, role: &Role, peer: NodeId) {
         Role::Candidate(Candidate { is_transfer, .. }) => Body::RequestVote { last_log, is_transfer: *is_transfer },
         Role::Follower(_) | Role::Leader(_) => return,
     };
+
     if peer != shared.id() && shared.membership.current().is_voter(peer) {
         shared.send(peer, question);
     }
@@ -124,6 +128,7 @@ pub(crate) fn handle_candidate_timeout(shared: &mut Shared, election_deadline: &
         *election_deadline = shared.random_election_deadline();
         return Next::Stay;
     }
+
     Next::PreCandidate { reason: Reason::NoOutcome }
 }
 
@@ -162,6 +167,7 @@ pub(crate) fn handle_pre_vote(
     } else {
         decide_by_log(shared, last_log)
     };
+
     shared.reply_to_candidate(from, Body::PreVoteReply { poll, verdict });
 }
 
@@ -190,6 +196,7 @@ pub(crate) fn handle_request_vote(shared: &mut Shared, role: &mut Role, from: Pe
             Role::Candidate(_) | Role::Leader(_) => {}
         }
     }
+
     shared.reply_to_candidate(from, Body::RequestVoteReply { verdict });
 }
 
@@ -205,6 +212,7 @@ fn decide_by_log(shared: &Shared, last_log: LogPosition) -> VoteDecision {
     if last_log < ours {
         return VoteDecision::Refused(Refusal::LogBehind { ours });
     }
+
     let lost = shared.floor().filter(|floor| last_log < *floor);
     // The lost entries may include a truncation, and the log may end with truncated entries again. Committed ones were
     // never truncated.
@@ -225,8 +233,10 @@ pub(crate) fn handle_pre_vote_reply(
     if poll != pre_candidate.poll {
         return Next::Stay;
     }
+
     shared.removal_reported |= verdict == VoteDecision::Refused(Refusal::NotAMember);
     pre_candidate.votes.record(from, verdict);
+
     after_pre_vote(shared, &pre_candidate.votes)
 }
 
@@ -254,6 +264,7 @@ pub(crate) fn handle_own_vote_durable(shared: &Shared, candidate: &mut Candidate
     if candidate.votes.has_vote_of(shared.id()) || !shared.durability.is_hard_state_durable() {
         return Next::Stay;
     }
+
     candidate.votes.record(shared.id(), decide_by_log(shared, shared.log.last_position()));
     after_vote(shared, candidate)
 }

@@ -24,6 +24,7 @@ use crate::types::LogIndex;
 pub(crate) fn check_capacity(shared: &Shared, commands: &[Bytes]) -> Result<(), ProposalRefusal> {
     let size_bytes: usize = commands.iter().map(|command| Entry::HEADER_SHARE_BYTES + command.len()).sum();
     let is_too_much = |before: usize, limit: usize| before > 0 && before.saturating_add(size_bytes) > limit;
+
     if is_too_much(shared.uncommitted_bytes(), shared.config.max_uncommitted_bytes) {
         Err(ProposalRefusal::TooMuchUncommitted)
     } else if is_too_much(shared.durability.unsynced_bytes(), shared.config.max_unsynced_bytes)

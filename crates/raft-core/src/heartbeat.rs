@@ -29,25 +29,31 @@ const STAMP_INTERVAL: Duration = Duration::from_secs(60);
 /// The heartbeat timer: CheckQuorum (§6.2), the leader's own disk and links, heartbeats with a new read round (§3.4,
 /// rule 12), and messages without a reply.
 pub(crate) fn handle_heartbeat_timeout(shared: &mut Shared, leader: &mut Leader) -> Next {
+    // A leader that is cut off from the majority cannot commit, so it steps down and its clients look elsewhere.
     let silence = shared.now.since(leader.last_quorum_contact(shared));
     if silence >= shared.config.election_timeout_max {
         return Next::Follower { leader: None, reason: Reason::QuorumLost { silence } };
     }
+
     let next = disk_health::relinquish_if_stalled(shared, leader);
     if next != Next::Stay {
         return next;
     }
+
     let next = link_health::step_down_if_blocked(shared, leader);
     if next != Next::Stay {
         return next;
     }
+
     // Here and not in `send_heartbeats`: read rounds must not postpone the other duties of this timer.
     leader.heartbeat_deadline = shared.now.after(shared.config.heartbeat_interval);
     stamp_if_idle(shared, leader);
+
     reads::send_heartbeats(shared, leader);
     transfer::send_timeout_now_if_caught_up(shared, leader);
     membership_change::handle_heartbeat_timeout(shared, leader);
     replication::resend_unanswered(shared, leader);
+
     Next::Stay
 }
 
@@ -67,8 +73,10 @@ pub(crate) fn handle_heartbeat_reply(shared: &mut Shared, leader: &mut Leader, f
         shared.report(from, ProtocolViolation::ConfirmedUnknown { round });
         return;
     }
+
     let Some(progress) = leader.progress.get_mut(&from) else { return };
     progress.confirmed = progress.confirmed.max(round);
+
     reads::advance_confirmed(shared, leader);
     reads::begin_round_if_due(shared, leader);
 }
@@ -77,6 +85,7 @@ pub(crate) fn handle_heartbeat_reply(shared: &mut Shared, leader: &mut Leader, f
 pub(crate) fn handle_heartbeat(shared: &mut Shared, from: NodeId, commit: LogIndex, round: ReadRound) {
     shared.learn_commit(commit);
     shared.send(from, Body::HeartbeatReply { round });
+
     if let Some(at_least) = shared.wanted_snapshot {
         shared.send(from, Body::SnapshotRequest { at_least });
     }

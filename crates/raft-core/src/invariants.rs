@@ -32,24 +32,29 @@ pub(crate) fn check_state(shared: &Shared, role: &Role) {
         "durable {} past the log's end {last}",
         shared.durability.durable_index()
     );
+
     let (base, covered) = (shared.log.base(), shared.snapshot().map_or(LogPosition::ORIGIN, |snapshot| snapshot.last));
     assert!(base <= covered, "the log begins after {base}, the snapshot covers {covered}");
     assert!(covered.index <= shared.commit_index(), "a snapshot of {covered}, committed {}", shared.commit_index());
+
     let membership = &shared.membership;
     if let Some(entry) = shared.log.entry(membership.index()) {
         let is_in_log = matches!(&entry.payload, Payload::Configuration(known) if known == membership.current());
         assert!(is_in_log, "the configuration is the latest in the log (§4.1), not {}", membership.current());
     }
+
     match role {
         Role::Leader(leader) => {
             assert_eq!(last.term, term, "a leader's log ends in its own term");
             assert!(shared.durability.is_hard_state_durable(), "a leader's term and vote are on disk");
             check_leader(shared, leader.first_index_of_term);
+
             let defers = leader.lease.defers_until.is_some();
             assert!(
                 !defers || shared.commit_index() < leader.first_index_of_term,
                 "a leader commits while an earlier lease may be valid"
             );
+
             for id in shared.membership.current().members().map(|(id, _)| id).filter(|&id| id != shared.id()) {
                 assert!(leader.progress.contains_key(&id), "a leader sends to every member, and so to {id}");
             }
@@ -75,6 +80,7 @@ impl Observation {
             Role::Leader(leader) => Some(leader.first_index_of_term),
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => None,
         };
+
         Self {
             role: role.name(),
             hard_state: shared.hard_state(),
@@ -89,10 +95,12 @@ impl Observation {
     pub(crate) fn check_after(&self, before: &Self) {
         assert!(self.hard_state.term >= before.hard_state.term, "the term never goes back");
         assert!(self.commit >= before.commit, "the commit index never goes back");
+
         if self.hard_state.term == before.hard_state.term {
             let vote = (self.hard_state.voted_for, self.voted_disk);
             let earlier = (before.hard_state.voted_for, before.voted_disk);
             assert!(earlier.0.is_none() || vote == earlier, "one vote per term: {earlier:?}, then {vote:?}");
+
             if before.role == RoleName::Leader && self.role == RoleName::Leader {
                 assert!(self.last.index >= before.last.index, "a leader only appends (Leader Append-Only)");
                 assert_eq!(self.first_of_term, before.first_of_term, "a leader's term begins once");
@@ -102,6 +110,7 @@ impl Observation {
                 assert!(matches!(to, RoleName::Leader | RoleName::Follower), "a leader becomes a follower, not {to}");
             }
         }
+
         let entered_leader = self.role == RoleName::Leader && before.role != RoleName::Leader;
         assert!(!entered_leader || before.role == RoleName::Candidate, "only a candidate is elected");
     }
@@ -115,12 +124,14 @@ fn check_leader(shared: &Shared, first_index: LogIndex) {
     {
         assert!(*before <= commit, "one change at a time: {before} and {} are not committed", membership.index());
     }
+
     if commit >= first_index {
         assert!(
             shared.may_campaign(),
             "a leader is a voter until its removal is committed: {}",
             shared.membership.current()
         );
+
         let is_decided = membership.index() <= commit;
         assert!(
             !(is_decided && shared.membership.current().is_joint()),

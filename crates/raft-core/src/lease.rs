@@ -37,6 +37,7 @@ fn with_drift(lease: Duration) -> Duration {
 pub(crate) fn of_new_leader(shared: &Shared) -> Lease {
     let may_run = shared.log.last_position() > shared.released;
     let lease = shared.membership.current().read_lease().filter(|_| may_run);
+
     let until = lease.map(|lease| shared.log_last_grew.after(with_drift(lease)));
     Lease { defers_until: until.filter(|until| *until > shared.now), released: LogIndex(0) }
 }
@@ -44,10 +45,12 @@ pub(crate) fn of_new_leader(shared: &Shared) -> Lease {
 /// Until when this leader can answer reads from its committed state; `None` if no entry grants a lease.
 pub(crate) fn valid_until(shared: &Shared, leader: &Leader) -> Option<Instant> {
     let lease = shared.membership.current().read_lease()?;
+
     let granting = shared.commit_index();
     let is_granted = granting >= leader.first_index_of_term
         && granting >= shared.membership.index()
         && granting > leader.lease.released;
+
     let created = leader.moment_of(shared.log.stamp(granting)?);
     is_granted.then(|| created.after(lease))
 }
@@ -56,6 +59,7 @@ pub(crate) fn valid_until(shared: &Shared, leader: &Leader) -> Option<Instant> {
 /// reads nothing is written.
 pub(crate) fn handle_lease_used(shared: &mut Shared, leader: &mut Leader) {
     let Some(lease) = shared.membership.current().read_lease() else { return };
+
     let is_fresh = valid_until(shared, leader).is_some_and(|until| shared.now.after(lease / 2) < until);
     let is_idle = shared.commit_index() == shared.log.last_index() && leader.transfer.is_none();
     if !is_fresh && is_idle {
@@ -73,6 +77,7 @@ pub(crate) fn release(shared: &Shared, leader: &mut Leader) -> LogPosition {
     if !has_leases || shared.commit_index() < leader.first_index_of_term {
         return LogPosition::ORIGIN;
     }
+
     leader.lease.released = shared.log.last_index();
     shared.log.last_position()
 }

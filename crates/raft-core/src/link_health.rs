@@ -38,12 +38,15 @@ pub(crate) fn step_down_if_blocked(shared: &mut Shared, leader: &mut Leader) -> 
     if is_majority_blocked != Some(true) {
         return Next::Stay;
     }
+
     let silence = leader.reached_by_quorum(shared, Default::default(), |progress| progress.losses.span());
     let reason = Reason::QuorumLost { silence: silence.unwrap_or_default() };
+
     if let Some(to) = transfer::best_target_of(shared, leader, |progress| is_blocked(shared, progress)) {
         let released = lease::release(shared, leader);
         shared.send(to, Body::TimeoutNow { why: TransferReason::Planned, released });
         shared.emit(Effect::HandsOver { to, reason });
     }
+
     Next::Follower { leader: None, reason }
 }

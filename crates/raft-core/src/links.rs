@@ -99,12 +99,14 @@ impl Links {
                 core::cmp::Ordering::Greater => Freshness::Restarted,
             },
         };
+
         if self.incarnations.contains_key(&peer)
             || members.has(peer, disk)
             || self.incarnations.len() < MAX_TRACKED_NON_MEMBERS + members.len()
         {
             self.incarnations.insert(peer, (disk, incarnation));
         }
+
         freshness
     }
 }

@@ -56,11 +56,13 @@ impl Log {
         for entry in outline.iter().chain(&entries) {
             term_starts.entry(entry.position.term).or_insert(entry.position.index);
         }
+
         let term = outline.last().map_or(base.term, |last| last.position.term);
         let evicted =
             LogPosition::new(term, entries.first().map_or(base.index, |first| first.position.index.previous()));
         let (evicted_stamp, size_bytes) =
             ((evicted == base).then_some(base_stamp), entries.iter().map(Entry::size_bytes).sum());
+
         Self { base, evicted, evicted_stamp, entries: entries.into(), term_starts, size_bytes }
     }
 
@@ -141,6 +143,7 @@ impl Log {
         if index > self.evicted.index {
             return self.entry(index).map(|entry| entry.position);
         }
+
         let (term, _) = self.term_starts.iter().rev().find(|(_, start)| **start <= index)?;
         Some(LogPosition::new(*term, index))
     }
@@ -169,6 +172,7 @@ impl Log {
         if position.index < self.base.index {
             return Comparison::Held;
         }
+
         match self.position(position.index) {
             Some(ours) if ours == position => Comparison::Held,
             Some(_) => Comparison::Conflict,
@@ -183,6 +187,7 @@ impl Log {
     /// together they skip a whole term of conflicting entries per round trip (§3.5, end).
     pub(crate) fn last_not_beyond(&self, limit: LogPosition) -> LogPosition {
         use core::ops::Bound::{Excluded, Unbounded};
+
         let first_of_later_term = self.term_starts.range((Excluded(limit.term), Unbounded)).next();
         let end = first_of_later_term.map_or_else(|| self.last_index(), |(_, start)| start.previous());
         self.position(end.min(limit.index)).unwrap_or(self.base)
@@ -194,11 +199,13 @@ impl Log {
         if from <= self.evicted.index {
             return Vec::new();
         }
+
         let mut size_bytes = 0;
         let fits = |entry: &&Entry| {
             size_bytes += entry.size_bytes();
             size_bytes <= max_bytes
         };
+
         let count = self.range(from, self.last_index()).take_while(fits).count().max(1);
         self.range(from, self.last_index()).take(count).cloned().collect()
     }
@@ -213,12 +220,15 @@ impl Log {
             let position = entry.position;
             assert_eq!(position.index, last.index.next(), "an entry is appended right after the last");
             assert!(position.term >= last.term, "terms never go backwards: {position} after {last}");
+
             if position.term > last.term {
                 self.term_starts.insert(position.term, position.index);
             }
+
             self.size_bytes += entry.size_bytes();
             last = position;
         }
+
         self.entries.extend(entries.iter().cloned());
     }
 
@@ -228,13 +238,16 @@ impl Log {
     /// If there is none.
     pub(crate) fn truncate_from(&mut self, from: LogIndex) {
         assert!(from > self.base.index && from <= self.last_index(), "truncation at {from} removes nothing");
+
         let keep = self.offset(from);
         self.size_bytes -= self.size_bytes_after(from.previous());
         self.entries.truncate(keep);
+
         // After a start, entries that are not committed may be evicted.
         if let Some(before) = self.position(from.previous()).filter(|_| self.is_evicted(from)) {
             (self.evicted, self.evicted_stamp) = (before, None);
         }
+
         self.term_starts.retain(|_, start| *start < from);
     }
 
@@ -247,6 +260,7 @@ impl Log {
             self.size_bytes -= entry.size_bytes();
             (self.evicted, self.evicted_stamp) = (entry.position, Some(entry.stamp));
         }
+
         if self.entries.capacity() > LEAST_ROOM && self.entries.len() < self.entries.capacity() / 4 {
             self.entries.shrink_to(self.entries.capacity() / 2);
         }
@@ -258,8 +272,10 @@ impl Log {
     /// If the log does not reach that far.
     pub(crate) fn compact(&mut self, through: LogIndex) {
         let base = self.position(through).expect("compacted entries are in the log");
+
         self.evict(through, 0);
         self.base = base;
+
         self.term_starts.retain(|_, start| *start > base.index);
         self.term_starts.insert(base.term, base.index);
     }
@@ -273,6 +289,7 @@ impl Log {
             budget = rest;
             start = start.previous();
         }
+
         start
     }
 

@@ -70,11 +70,13 @@ pub(crate) fn may_miss_committed(
             had >= majority(configuration.voters_in(half).count())
         })
     };
+
     // The entries that several servers may have lost begin where those of one of them begin, in index and in term. So
     // these positions are enough.
     let missing =
         [LogPosition::new(last_log.term, last_log.index.next()), LogPosition::new(last_log.term.next(), LogIndex(1))];
     let first_positions: Vec<LogPosition> = lost.iter().flat_map(LostEntries::first_positions).chain(missing).collect();
+
     let at_term = |term: Term| first_positions.iter().map(move |begin| LogPosition::new(term, begin.index));
     first_positions
         .iter()

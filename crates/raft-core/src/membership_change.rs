@@ -52,12 +52,14 @@ fn validate(shared: &Shared, leader: &Leader, changes: &[MemberChange]) -> Resul
     for change in changes {
         check_replacement(shared, leader, change)?;
     }
+
     let configuration = shared.membership.current().changed_by(changes)?;
     for (id, _, role) in configuration.member_roles() {
         if *role == MemberRole::Incoming {
             check_caught_up(shared, leader, id)?;
         }
     }
+
     check_quorum_reachable(shared, leader, &configuration)?;
     Ok(configuration)
 }
@@ -90,17 +92,20 @@ fn check_can_change(shared: &Shared, leader: &Leader) -> Result<(), ChangeRefusa
 /// Rule 2: another disk takes over an ID only if the old one is silent.
 fn check_replacement(shared: &Shared, leader: &Leader, change: &MemberChange) -> Result<(), ChangeRefusal> {
     let MemberChange::Replace { id, member } = change else { return Ok(()) };
+
     let is_other_disk = shared.membership.current().member(*id).is_some_and(|known| known.disk != member.disk);
     let is_alive = *id == shared.id()
         || leader
             .progress
             .get(id)
             .is_some_and(|progress| shared.now.since(progress.last_contact) < shared.config.election_timeout_max);
+
     if is_other_disk && is_alive { Err(ChangeRefusal::StillAlive { id: *id }) } else { Ok(()) }
 }
 
 fn check_caught_up(shared: &Shared, leader: &Leader, id: NodeId) -> Result<(), ChangeRefusal> {
     let Some(progress) = leader.progress.get(&id) else { return Err(ChangeRefusal::NotYetALearner { id }) };
+
     let target = leader.catch_up.target;
     if progress.matched < target {
         Err(ChangeRefusal::NotCaughtUp { id, behind: target.0 - progress.matched.0 })
@@ -114,11 +119,13 @@ fn check_caught_up(shared: &Shared, leader: &Leader, id: NodeId) -> Result<(), C
 /// Raises the feature level (rule 14), or returns why that is not possible now.
 pub(crate) fn raise_feature_level(shared: &mut Shared, leader: &mut Leader, level: u32) -> Result<(), ChangeRefusal> {
     check_can_change(shared, leader)?;
+
     let current = shared.membership.current();
     if level > current.feature_level() {
         let raised = current.clone().with_feature_level(level);
         append_configuration(shared, leader, raised);
     }
+
     Ok(())
 }
 
@@ -129,7 +136,9 @@ fn append_configuration(shared: &mut Shared, leader: &mut Leader, configuration:
     let before = shared.membership.current().clone();
     let (level, level_before) = (configuration.feature_level(), before.feature_level());
     assert!(level >= level_before, "feature levels only rise: {level} after {level_before}");
+
     replication::append(shared, leader, [Payload::Configuration(configuration)]);
+
     let (own, next) = (shared.id(), shared.log.last_index());
     for (id, member) in shared.membership.current().members().filter(|(id, _)| *id != own) {
         // An earlier disk's acknowledgements mean nothing for this one.
@@ -138,12 +147,14 @@ fn append_configuration(shared: &mut Shared, leader: &mut Leader, configuration:
             leader.reads.drop_reads_of(id);
         }
     }
+
     if let Some(transfer) = leader.transfer
         && !shared.membership.current().is_voter(transfer.to)
     {
         leader.transfer = None;
         shared.emit(Effect::TransferFailed { reason: TransferFailure::NotAFollower });
     }
+
     replication::send_entries_to_all(shared, leader);
 }
 
@@ -155,6 +166,7 @@ pub(crate) fn leave_joint(shared: &mut Shared, leader: &mut Leader) -> bool {
     if !current.is_joint() || shared.membership.index() > shared.commit_index() {
         return false;
     }
+
     let settled = current.settled();
     append_configuration(shared, leader, settled);
     true
@@ -166,11 +178,13 @@ pub(crate) fn step_down_if_removed(shared: &mut Shared, leader: &mut Leader) -> 
     if shared.is_voter() || shared.membership.index() > shared.commit_index() {
         return Next::Stay;
     }
+
     reads::send_heartbeats(shared, leader);
     if let Some(target) = transfer::best_target(shared, leader) {
         let released = lease::release(shared, leader);
         shared.send(target, Body::TimeoutNow { why: TransferReason::Planned, released });
     }
+
     Next::Follower { leader: None, reason: Reason::NoLongerVoter { index: shared.membership.index() } }
 }
 
@@ -181,20 +195,24 @@ pub(crate) fn step_down_if_removed(shared: &mut Shared, leader: &mut Leader) -> 
 pub(crate) fn handle_heartbeat_timeout(shared: &mut Shared, leader: &mut Leader) {
     leader.catch_up.advance(shared);
     drop_removed_peers(shared, leader);
+
     if check_can_change(shared, leader).is_err() {
         return;
     }
+
     let current = shared.membership.current();
     if current.read_lease() != shared.config.read_lease {
         let configuration = current.clone().with_read_lease(shared.config.read_lease);
         return append_configuration(shared, leader, configuration);
     }
+
     let ready: Vec<MemberChange> = current
         .member_roles()
         .filter(|(_, _, role)| **role == MemberRole::Learner { becomes_voter: true })
         .filter(|(id, ..)| check_caught_up(shared, leader, *id).is_ok())
         .map(|(id, ..)| MemberChange::Promote { id })
         .collect();
+
     // These learners were counted as voters when they were added, so there is room for them.
     if !ready.is_empty()
         && let Ok(configuration) = current.changed_by(&ready)
@@ -213,6 +231,7 @@ fn drop_removed_peers(shared: &Shared, leader: &mut Leader) {
         leader.report_removal_until = None;
         return;
     }
+
     let until = *leader.report_removal_until.get_or_insert(shared.now.after(shared.config.election_timeout_max));
     if shared.now >= until {
         leader.progress.retain(|id, _| is_member(id));

@@ -125,6 +125,7 @@ impl Inflight {
         if self.messages.is_empty() {
             self.moved = now;
         }
+
         self.messages.push_back((last, size_bytes));
         self.size_bytes += size_bytes;
     }
@@ -135,6 +136,7 @@ impl Inflight {
             if last > index {
                 break;
             }
+
             self.messages.pop_front();
             self.size_bytes -= size_bytes;
             self.moved = now;
@@ -229,12 +231,15 @@ impl Progress {
         if index < self.matched {
             return false;
         }
+
         let moved = index > self.matched;
         if moved {
             self.losses.clear();
         }
+
         self.matched = index;
         self.next = self.next.max(index.next());
+
         match &mut self.state {
             // It answers an earlier message. In a stream, the mismatch of the probe would look like a loss.
             ProgressState::Probe(_) if index.next() < self.next => {}
@@ -250,6 +255,7 @@ impl Progress {
                 }
             }
         }
+
         moved
     }
 
@@ -264,6 +270,7 @@ impl Progress {
         if is_stale {
             return;
         }
+
         self.next = match &self.state {
             ProgressState::Probe(_) => agreed.next().min(prev).max(self.matched.next()),
             ProgressState::Replicate(_) | ProgressState::Snapshot(_) => self.matched.next(),
@@ -295,6 +302,7 @@ impl Progress {
             ProgressState::Replicate(_) => self.next = self.matched.next(),
             ProgressState::Snapshot(outgoing) => return outgoing.pause(),
         }
+
         self.state = ProgressState::Probe(Probe::SentEmpty);
     }
 }

@@ -47,14 +47,17 @@ impl Raft {
 
     fn start(config: Config, restored: Restored, outline: &[Entry], now: Instant) -> Result<Self, StartError> {
         config.check()?;
+
         let mut shared = Shared::new(config, restored, outline, now);
         let follower = election::become_follower(&mut shared, None);
         // The log may have reached it just before the last stop.
         shared.clear_floor();
+
         let raft = Self { shared, role: Role::Follower(follower) };
         if cfg!(debug_assertions) {
             invariants::check_state(&raft.shared, &raft.role);
         }
+
         Ok(raft)
     }
 
@@ -129,17 +132,20 @@ impl Raft {
         handle: impl FnOnce(&mut Self) -> (T, Next),
     ) -> T {
         let before = cfg!(debug_assertions).then(|| Observation::of(&self.shared, &self.role));
+
         self.shared.begin_step(now, effects);
         let (outcome, next) = handle(self);
         if next != Next::Stay {
             self.become_next(next);
         }
         self.shared.finish_step(effects);
+
         if let Some(before) = before {
             // The earlier state was checked after its own step.
             invariants::check_state(&self.shared, &self.role);
             Observation::of(&self.shared, &self.role).check_after(&before);
         }
+
         outcome
     }
 
@@ -317,6 +323,7 @@ impl Raft {
                 if reads::retry_deadline(&self.shared, follower).is_some_and(|deadline| now >= deadline) {
                     reads::handle_retry_timeout(&mut self.shared, follower);
                 }
+
                 if now >= follower.election_deadline {
                     return election::handle_follower_timeout(&mut self.shared, follower);
                 }
@@ -329,20 +336,24 @@ impl Raft {
             }
             Role::Leader(leader) => {
                 transfer::abort_if_timed_out(&mut self.shared, leader);
+
                 if leader.lease.defers_until.is_some() {
                     let next = commit::advance_commit(&mut self.shared, leader);
                     if next != Next::Stay {
                         return next;
                     }
                 }
+
                 if now >= leader.heartbeat_deadline {
                     return heartbeat::handle_heartbeat_timeout(&mut self.shared, leader);
                 }
+
                 reads::begin_round_if_due(&mut self.shared, leader);
                 commit::announce_if_due(&mut self.shared, leader);
                 snapshot::send_due(&mut self.shared, leader);
             }
         }
+
         Next::Stay
     }
 
@@ -367,8 +378,10 @@ impl Raft {
                 Next::Candidate { reason } => (RoleName::Candidate, reason),
                 Next::Leader => (RoleName::Leader, Reason::ElectionWon),
             };
+
             self.leave_role();
             self.shared.emit(Effect::RoleChanged { from: self.role.name(), to, reason });
+
             let shared = &mut self.shared;
             (self.role, next) = match next {
                 Next::Stay => return,

@@ -20,9 +20,11 @@ impl Random {
     /// A duration in [min, max], to the nanosecond.
     pub(crate) fn duration_between(&mut self, min: Duration, max: Duration) -> Duration {
         let span_ns = u64::try_from((max.saturating_sub(min)).as_nanos()).unwrap_or(u64::MAX);
+
         // The generator ignores the lowest bit of its state, so the count is shifted by one.
         let mut generator = Pcg64Mcg::new((u128::from(self.seed) << 64) | (u128::from(self.draws) << 1));
         self.draws = self.draws.wrapping_add(1);
+
         // The multiplication maps 64 random bits onto 0..=span, with a bias below span / 2^64.
         generator.next_u64();
         let scaled = (u128::from(generator.next_u64()) * (u128::from(span_ns) + 1)) >> 64;

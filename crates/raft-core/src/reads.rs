@@ -45,16 +45,19 @@ fn begin_read(shared: &mut Shared, leader: &mut Leader, requester: Requester, id
     if leader.reads.waiting.len() >= MAX_WAITING_READS {
         return false;
     }
+
     let index = shared.commit_index().max(leader.first_index_of_term);
     // Not the round in flight: followers may have confirmed it before this read started.
     let round = ReadRound(leader.reads.latest_round.0 + 1);
     let read = WaitingRead { requester, id, round, index };
+
     if is_ready(shared, leader, &read) {
         answer(shared, &read);
     } else {
         leader.reads.waiting.push_back(read);
         begin_round_if_due(shared, leader);
     }
+
     true
 }
 
@@ -68,14 +71,17 @@ pub(crate) fn begin_round_if_due(shared: &mut Shared, leader: &mut Leader) {
 /// Sends a heartbeat with a new read round to every follower.
 pub(crate) fn send_heartbeats(shared: &mut Shared, leader: &mut Leader) {
     let round = leader.reads.begin_round(shared.now);
+
     for (&peer, progress) in &mut leader.progress {
         // Without a consistency check, a heartbeat may only commit what this follower is known to have.
         let commit = shared.commit_index().min(progress.matched);
         shared.send(peer, Body::Heartbeat { commit, round });
+
         if commit == shared.commit_index() {
             progress.uninformed_since = None;
         }
     }
+
     advance_confirmed(shared, leader);
 }
 
@@ -85,6 +91,7 @@ pub(crate) fn advance_confirmed(shared: &mut Shared, leader: &mut Leader) {
     if !leader.reads.is_round_open() {
         return;
     }
+
     let own = leader.reads.latest_round;
     if let Some(confirmed) = leader.reached_by_quorum(shared, own, |progress| progress.confirmed) {
         // A confirmed round stays confirmed, even if a follower has restarted since.
@@ -110,11 +117,13 @@ fn is_confirmed(shared: &Shared, leader: &Leader, read: &WaitingRead) -> bool {
     if read.round <= leader.reads.confirmed {
         return true;
     }
+
     let Requester::Follower { id: requester, .. } = read.requester else { return false };
     let has_confirmed = |voter: NodeId| {
         let has_replied = leader.progress.get(&voter).is_some_and(|progress| progress.confirmed >= read.round);
         voter == shared.id() || voter == requester || has_replied
     };
+
     // Only voters count, and in both halves of a joint configuration.
     quorum::reached_by_quorum(shared.membership.current(), has_confirmed) == Some(true)
 }
@@ -150,6 +159,7 @@ pub(crate) fn handle_follower_read(shared: &mut Shared, follower: &mut Follower,
         shared.emit(Effect::ReadFailed { id, reason: ReadFailure::Overloaded });
         return;
     }
+
     follower.reads.waiting.push(id);
     follower.reads.requested_at.get_or_insert(shared.now);
     send_read_index(shared, leader, id);
@@ -167,6 +177,7 @@ pub(crate) fn retry_deadline(shared: &Shared, follower: &Follower) -> Option<Ins
 
 pub(crate) fn handle_retry_timeout(shared: &mut Shared, follower: &mut Follower) {
     let Some(leader) = follower.leader else { return };
+
     follower.reads.requested_at = Some(shared.now);
     for &id in &follower.reads.waiting {
         send_read_index(shared, leader, id);
@@ -185,10 +196,12 @@ pub(crate) fn handle_read_index_reply(
     if incarnation != shared.config.incarnation {
         return;
     }
+
     follower.reads.waiting.remove(position);
     if follower.reads.waiting.is_empty() {
         follower.reads.requested_at = None;
     }
+
     shared.learn_commit(index);
     shared.note_read_index(index);
     shared.emit(Effect::ReadReady { id, index });
@@ -199,5 +212,6 @@ pub(crate) fn fail_follower_reads(shared: &mut Shared, follower: &mut Follower) 
     for id in core::mem::take(&mut follower.reads.waiting) {
         shared.emit(Effect::ReadFailed { id, reason: ReadFailure::LeaderChanged });
     }
+
     follower.reads.requested_at = None;
 }

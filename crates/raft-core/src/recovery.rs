@@ -48,8 +48,10 @@ pub(crate) fn handle_recovered_entries(
         Role::Candidate(_) | Role::Leader(_) => false,
     };
     let is_more_up_to_date = entries.last().is_some_and(|last| last.position > shared.log.last_position());
+
     if has_no_leader && (shared.floor().is_some() || is_more_up_to_date) {
         replication::store_checked(shared, prev, entries);
     }
+
     Next::Stay
 }

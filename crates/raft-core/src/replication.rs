@@ -28,9 +28,12 @@ pub(crate) fn handle_propose(shared: &mut Shared, leader: &mut Leader, id: Propo
         shared.emit(Effect::ProposalRefused { id, reason });
         return;
     }
+
     let first = LogPosition::new(shared.current_term(), shared.log.last_index().next());
     append(shared, leader, commands.into_iter().map(Payload::Command));
     shared.emit(Effect::ProposalAccepted { id, first });
+
+    // The entries travel while the leader's own disk writes them (§10.2.1).
     send_entries_to_all(shared, leader);
 }
 
@@ -46,6 +49,7 @@ fn check_proposal(shared: &Shared, leader: &Leader, commands: &[Bytes]) -> Resul
 pub(crate) fn append(shared: &mut Shared, leader: &Leader, payloads: impl IntoIterator<Item = Payload>) {
     let term = shared.current_term();
     let stamp = leader.cluster_time(shared.now);
+
     let indices = (shared.log.last_index().next().0..).map(LogIndex);
     let entry = |(index, payload)| Entry { position: LogPosition::new(term, index), stamp, payload };
     shared.append(indices.zip(payloads).map(entry).collect());
@@ -64,6 +68,7 @@ pub(crate) fn send_entries(shared: &mut Shared, rate_limiter: &mut RateLimiter, 
         if snapshot::is_needed(shared, progress) || progress.waits_for_snapshot() {
             snapshot::begin(shared, rate_limiter, progress);
         }
+
         let may_send = match &mut progress.state {
             ProgressState::Probe(probe) => *probe == Probe::Unsent,
             ProgressState::Replicate(inflight) => {
@@ -80,6 +85,7 @@ pub(crate) fn send_entries(shared: &mut Shared, rate_limiter: &mut RateLimiter, 
         if !may_send {
             return;
         }
+
         let entries = shared.log.batch_from(progress.next, shared.config.max_append_bytes);
         send_append(shared, peer, progress, entries);
     }
@@ -89,6 +95,7 @@ pub(crate) fn send_append(shared: &mut Shared, peer: NodeId, progress: &mut Prog
     let prev = shared.log.position(progress.next.previous()).expect("between the base and the end of the log");
     let last = entries.last().map_or(prev.index, |entry| entry.position.index);
     let size_bytes = entries.iter().map(Entry::size_bytes).sum();
+
     shared.send(peer, Body::AppendEntries { prev, entries, commit: shared.commit_index() });
     progress.sent(last, size_bytes, shared.now);
     progress.uninformed_since = None;
@@ -98,6 +105,7 @@ pub(crate) fn send_append(shared: &mut Shared, peer: NodeId, progress: &mut Prog
 pub(crate) fn resend_unanswered(shared: &mut Shared, leader: &mut Leader) {
     for (&peer, progress) in &mut leader.progress {
         snapshot::ask_if_overdue(shared, peer, progress, leader.reads.latest_round);
+
         let is_unanswered = match &progress.state {
             ProgressState::Probe(probe) => *probe != Probe::Unsent,
             ProgressState::Replicate(inflight) => inflight.is_overdue(shared.now, &shared.config),
@@ -107,6 +115,7 @@ pub(crate) fn resend_unanswered(shared: &mut Shared, leader: &mut Leader) {
             // Asks for the last entry that was sent. Without entries this costs next to nothing.
             send_append(shared, peer, progress, Vec::new());
         }
+
         send_entries(shared, &mut leader.rate_limiter, peer, progress);
     }
 }
@@ -120,11 +129,14 @@ pub(crate) fn handle_mismatch(
     hint: LogPosition,
 ) {
     let Some(progress) = leader.progress.get_mut(&from) else { return };
+
     let agreed = if hint.index < shared.log.base().index { hint } else { shared.log.last_not_beyond(hint) };
+
     // In a stream of entries, a mismatch means that some were lost.
     if progress.was_streamed(prev.index) && prev.index > progress.matched {
         progress.note_loss(shared);
     }
+
     progress.step_back(prev.index, agreed.index);
     send_entries(shared, &mut leader.rate_limiter, from, progress);
 }
@@ -151,11 +163,13 @@ pub(crate) fn handle_unreachable(shared: &Shared, leader: &mut Leader, peer: Nod
 /// the driver.
 pub(crate) fn handle_snapshot_request(shared: &mut Shared, leader: &mut Leader, from: NodeId, at_least: LogIndex) {
     let Some(progress) = leader.progress.get_mut(&from) else { return };
+
     let serves = |last: LogPosition| last.index >= at_least;
     // A leader whose own state is lost has no valid snapshot.
     if shared.wanted_snapshot.is_some() || progress.outgoing().is_some_and(|outgoing| serves(outgoing.last)) {
         return;
     }
+
     if !shared.snapshot().is_some_and(|latest| serves(latest.last)) {
         if at_least == shared.log.last_index().next() && shared.commit_index() == shared.log.last_index() {
             // The latest snapshot includes the last entry, and there are no writes.
@@ -165,6 +179,7 @@ pub(crate) fn handle_snapshot_request(shared: &mut Shared, leader: &mut Leader, 
         shared.emit(Effect::SnapshotWanted { at_least });
         return;
     }
+
     // The follower's log is complete, so a late acknowledgement would end the transfer: wait until nothing is in
     // flight.
     if let ProgressState::Replicate(inflight) = &mut progress.state {
@@ -185,26 +200,33 @@ pub(crate) struct NewEntries {
 /// Stores a leader's entries (Figure 3.1, AppendEntries, receiver).
 pub(crate) fn handle_append_entries(shared: &mut Shared, from: NodeId, new: NewEntries) {
     let NewEntries { prev, entries, commit } = new;
+
     if let Err(what) = check_entries(shared, prev, &entries) {
         shared.report(from, what);
         return;
     }
+
+    // The consistency check (§3.5): if this log has the entry before the new ones, it has all earlier ones too.
     if shared.log.compare(prev) != Comparison::Held {
         let hint = shared.log.last_not_beyond(prev);
         shared.send(from, Body::AppendEntriesReply(AppendResult::Mismatch { prev, hint }));
         return;
     }
+
     if !entries.is_empty() && flow::is_disk_behind(shared) {
         return;
     }
+
     let last_new = entries.last().map_or(prev.index, |entry| entry.position.index);
     store(shared, entries);
     shared.advance_leader_match(last_new);
     // Only up to the last new entry: later ones in this log may be an earlier leader's.
     shared.advance_commit(commit.min(last_new).max(shared.commit_index()));
+
     if flow::withholds_acknowledgement(shared, last_new) {
         return;
     }
+    // The reply waits in `durability` until the entries are on disk.
     shared.send(from, Body::AppendEntriesReply(AppendResult::Matched(last_new)));
 }
 
@@ -231,6 +253,7 @@ fn store(shared: &mut Shared, mut entries: Vec<Entry>) {
 /// Rejects entries that no correct leader sends, before anything changes.
 fn check_entries(shared: &Shared, prev: LogPosition, entries: &[Entry]) -> Result<(), ProtocolViolation> {
     reject_conflict_with_committed(shared, prev)?;
+
     let mut before = prev;
     for entry in entries {
         let position = entry.position;
@@ -238,9 +261,11 @@ fn check_entries(shared: &Shared, prev: LogPosition, entries: &[Entry]) -> Resul
         if !is_next || position.term < before.term || position.term > shared.current_term() {
             return Err(ProtocolViolation::MalformedEntries);
         }
+
         reject_conflict_with_committed(shared, position)?;
         before = position;
     }
+
     Ok(())
 }
 

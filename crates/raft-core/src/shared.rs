@@ -70,20 +70,24 @@ pub(crate) struct Shared {
 impl Shared {
     pub(crate) fn new(config: Config, restored: Restored, outline: &[Entry], now: Instant) -> Self {
         let Restored { hard_state, initial, snapshot, base, entries, rest } = restored;
+
         let mut membership = Membership::new(initial);
         if let Some(snapshot) = &snapshot {
             membership.restart_after(snapshot.configuration_index, snapshot.configuration.clone());
         }
+
         let covered = snapshot.as_ref().map_or(LogPosition::ORIGIN, |snapshot| snapshot.last);
         for entry in outline.iter().chain(&entries).filter(|entry| entry.position.index > covered.index) {
             if let Some(configuration) = entry.configuration() {
                 membership.append(entry.position.index, configuration.clone());
             }
         }
+
         // A log with entries has their stamps; an empty one continues at the snapshot's.
         let base_stamp = snapshot.as_ref().map_or(ClusterTime::default(), |snapshot| snapshot.stamp);
         let log = Log::with_outline(base, base_stamp, outline, entries);
         let uncommitted_bytes = log.size_bytes_after(covered.index);
+
         Self {
             now,
             current_term: hard_state.term,
@@ -191,10 +195,13 @@ impl Shared {
     /// If the term is not later.
     pub(crate) fn advance_term(&mut self, term: Term) {
         assert!(term > self.current_term, "terms only rise: {term} after {}", self.current_term);
+
         self.current_term = term;
         self.voted_for = None;
         self.voted_disk = None;
         self.leader_match_index = LogIndex(0);
+
+        // A message that still waits for the disk speaks for the earlier term.
         self.durability.drop_held_messages();
         self.durability.write_hard_state(self.hard_state());
     }
@@ -222,17 +229,21 @@ impl Shared {
         if !entries.is_empty() {
             self.led_since_entry = Duration::ZERO;
         }
+
         let size_before = self.log.size_bytes();
         self.log.append(&entries);
         let last = self.log.last_position();
         assert!(last.term <= self.current_term(), "an entry of a later term: {last}");
+
         self.uncommitted_bytes += self.log.size_bytes() - size_before;
+
         for entry in &entries {
             if let Some(configuration) = entry.configuration() {
                 self.membership.append(entry.position.index, configuration.clone());
                 self.emit_configuration();
             }
         }
+
         self.durability.write_entries(entries);
     }
 
@@ -260,10 +271,12 @@ impl Shared {
             self.commit_index
         );
         assert!(from > self.leader_match_index, "truncation at {from} would remove entries that match the leader's");
+
         self.uncommitted_bytes -= self.log.size_bytes_after(from.previous());
         self.log.truncate_from(from);
         let has_changed = self.membership.truncate_from(from);
         self.durability.write_truncation(from);
+
         if has_changed {
             self.emit_configuration();
         }
@@ -298,6 +311,7 @@ impl Shared {
     pub(crate) fn compact(&mut self, through: LogIndex) {
         let covered = self.snapshot.as_ref().map_or(LogIndex(0), |snapshot| snapshot.last.index);
         assert!(through <= covered, "compaction through {through}; the snapshot covers {covered}");
+
         self.log.compact(through);
         self.membership.compact(through);
     }
@@ -310,20 +324,24 @@ impl Shared {
     pub(crate) fn replace_log_with_snapshot(&mut self, snapshot: Snapshot) {
         let last = snapshot.last;
         assert!(last.index > self.commit_index, "a snapshot at {last} over committed {}", self.commit_index);
+
         self.log.restart_after(last, snapshot.stamp);
         let before = (self.membership.index(), self.membership.current().clone());
         self.membership.restart_after(snapshot.configuration_index, snapshot.configuration.clone());
+
         self.durability.write_restart(last);
         if self.membership.current().feature_level() > before.1.feature_level() {
             // The driver marks the directory for later versions with this write, and nothing is acknowledged before it
             // is durable (rule 14).
             self.durability.write_hard_state(self.hard_state());
         }
+
         self.commit_index = last.index;
         self.uncommitted_bytes = 0;
         self.snapshot = Some(snapshot);
         self.led_since_entry = Duration::ZERO;
         self.log_last_grew = self.now;
+
         if (before.0, &before.1) != (self.membership.index(), self.membership.current()) {
             self.emit_configuration();
         }
@@ -342,6 +360,7 @@ impl Shared {
     /// Advances the commit index; never moves it back.
     pub(crate) fn advance_commit(&mut self, index: LogIndex) {
         assert!(index <= self.log.last_index(), "commit {index} past the log's end");
+
         if index > self.commit_index {
             let committed = self.log.range(self.commit_index.next(), index);
             self.uncommitted_bytes -= committed.map(Entry::size_bytes).sum::<usize>();
@@ -370,6 +389,7 @@ impl Shared {
     pub(crate) fn note_read_index(&mut self, index: LogIndex) {
         // A read index is never below the term's first no-op.
         let counts = LogPosition::new(self.current_term, index);
+
         if self.floor.is_some_and(|floor| floor > counts) {
             self.floor = Some(counts);
             self.durability.write_floor(self.hard_state());
@@ -397,6 +417,7 @@ impl Shared {
         if freshness == Freshness::Restarted {
             self.durability.drop_messages_held_for(sender.id);
         }
+
         freshness
     }
 
@@ -461,6 +482,7 @@ impl Shared {
     /// Begins a step at `now`. During the step, its effects are collected here, after those that `effects` already has.
     pub(crate) fn begin_step(&mut self, now: Instant, effects: &mut Vec<Effect>) {
         self.now = self.now.max(now);
+
         // The first step also emits the effects of the start.
         effects.append(&mut self.effects);
         core::mem::swap(&mut self.effects, effects);
@@ -471,6 +493,7 @@ impl Shared {
         if let Some(write) = self.durability.take_write(self.log.last_index(), self.now) {
             self.effects.push(Effect::Write(write));
         }
+
         core::mem::swap(&mut self.effects, effects);
     }
 }

@@ -43,10 +43,12 @@ pub(crate) fn handle_taken(shared: &mut Shared, role: &Role, snapshot: Snapshot)
         "a snapshot at {last} includes entries that are not durable (rule 9)"
     );
     assert_eq!(shared.wanted_snapshot, None, "a snapshot at {last} of a lost state");
+
     let previous = shared.snapshot().map_or(LogIndex(0), |previous| previous.last.index);
     if !shared.note_snapshot(snapshot) {
         return;
     }
+
     let mut through = shared.log.tail_start(last.index, shared.config.log_tail_bytes);
     if let Role::Leader(leader) = role {
         // A follower that is being sent an older snapshot, or has just installed it, still needs the entries after it.
@@ -55,6 +57,7 @@ pub(crate) fn handle_taken(shared: &mut Shared, role: &Role, snapshot: Snapshot)
         let has_capacity = shared.log.size_bytes() < shared.config.max_log_bytes / 8 * 5;
         // Evicted entries take no memory, so their limit is the snapshot before this one.
         let earliest = if shared.log.last_evicted() > shared.log.base().index { previous } else { LogIndex(0) };
+
         let is_recently_active =
             |progress: &&Progress| shared.now.since(progress.last_contact) < shared.config.election_timeout_max;
         for needed in leader
@@ -67,6 +70,7 @@ pub(crate) fn handle_taken(shared: &mut Shared, role: &Role, snapshot: Snapshot)
             through = through.min(needed);
         }
     }
+
     compact(shared, through);
 }
 
@@ -111,10 +115,12 @@ pub(crate) fn send_chunk(shared: &mut Shared, to: NodeId, outgoing: &mut Outgoin
     if !is_due || shared.wanted_snapshot.is_some() {
         return;
     }
+
     if !outgoing.is_in_flight() {
         outgoing.doubt = Doubt::None(shared.now);
     }
     outgoing.chunk = Chunk::Sent;
+
     let OutgoingSnapshot { last, offset, .. } = *outgoing;
     let (term, max_bytes) = (shared.current_term(), shared.config.snapshot_chunk_bytes);
     // If the link reaches another disk the chunk is lost, like any other message.
@@ -138,6 +144,7 @@ pub(crate) fn handle_chunk_sent(
     sent: Range<u64>,
 ) {
     let Some(outgoing) = leader.progress.get_mut(&to).and_then(Progress::outgoing_mut) else { return };
+
     let is_latest_chunk = outgoing.last == last && outgoing.offset == sent.start && outgoing.chunk == Chunk::Sent;
     if is_latest_chunk && !sent.is_empty() {
         continue_at(shared, &mut leader.rate_limiter, outgoing, sent.end);
@@ -153,10 +160,12 @@ pub(crate) fn handle_reply(shared: &mut Shared, leader: &mut Leader, from: NodeI
     if outgoing.last != last {
         return;
     }
+
     let rate_limiter = &mut leader.rate_limiter;
     // While nothing is stored, offset 0 is also the reply to a question.
     let has_asked = outgoing.doubt == Doubt::Asking || outgoing.losses > 0;
     let is_rejection = offset == 0 && (outgoing.stored > 0 || !has_asked);
+
     if is_rejection {
         handle_rejection(shared, rate_limiter, outgoing);
     } else if offset > outgoing.stored {
@@ -165,6 +174,7 @@ pub(crate) fn handle_reply(shared: &mut Shared, leader: &mut Leader, from: NodeI
     } else if outgoing.doubt == Doubt::Asking {
         handle_loss(shared, rate_limiter, outgoing, offset);
     }
+
     send_chunk(shared, from, outgoing);
 }
 
@@ -173,6 +183,7 @@ fn handle_stored(shared: &Shared, rate_limiter: &mut RateLimiter, outgoing: &mut
     outgoing.stored = offset;
     outgoing.doubt = Doubt::None(shared.now);
     outgoing.losses = 0;
+
     if offset > outgoing.offset {
         continue_at(shared, rate_limiter, outgoing, offset);
     }
@@ -181,6 +192,7 @@ fn handle_stored(shared: &Shared, rate_limiter: &mut RateLimiter, outgoing: &mut
 /// The follower rejected the snapshot. Its file may be corrupt here, and there may be a later one.
 fn handle_rejection(shared: &mut Shared, rate_limiter: &mut RateLimiter, outgoing: &mut OutgoingSnapshot) {
     shared.emit(Effect::SnapshotRefused { last: outgoing.last });
+
     let has_later = shared.snapshot().is_some_and(|latest| latest.last != outgoing.last);
     // The same first chunk would be rejected again at once, so it waits like a lost one.
     if outgoing.stored > 0 || has_later {
@@ -192,11 +204,13 @@ fn handle_rejection(shared: &mut Shared, rate_limiter: &mut RateLimiter, outgoin
 /// be corrupt or missing: then the latest snapshot is sent from its beginning.
 fn handle_loss(shared: &Shared, rate_limiter: &mut RateLimiter, outgoing: &mut OutgoingSnapshot, offset: u64) {
     const RESTART_AFTER_LOSSES: u32 = 8;
+
     outgoing.losses += 1;
     if outgoing.losses == RESTART_AFTER_LOSSES {
         *outgoing = latest(shared, rate_limiter);
         return;
     }
+
     outgoing.stored = offset;
     outgoing.doubt = Doubt::None(shared.now);
     continue_at(shared, rate_limiter, outgoing, offset);
@@ -207,11 +221,13 @@ pub(crate) fn ask_if_overdue(shared: &mut Shared, to: NodeId, progress: &mut Pro
     let is_silent = shared.now.since(progress.last_contact) >= shared.config.election_timeout_max;
     let confirmed = progress.confirmed;
     let Some(outgoing) = progress.outgoing_mut() else { return };
+
     if let Some(latest) = shared.snapshot().filter(|_| is_silent && outgoing.last.index < shared.log.base().index) {
         // The log was not kept for it, so it will need the latest snapshot in any case.
         *outgoing = OutgoingSnapshot::new(latest.last, shared.now);
         outgoing.pause();
     }
+
     if outgoing.should_ask(shared.now, &shared.config, round, confirmed) {
         let OutgoingSnapshot { last, offset, .. } = *outgoing;
         shared.send(to, Body::InstallSnapshot { last, offset, data: Bytes::new(), done: false });
@@ -251,6 +267,7 @@ pub(crate) fn handle_install_snapshot(shared: &mut Shared, from: NodeId, chunk: 
         shared.report(from, ProtocolViolation::MalformedSnapshot);
         return;
     }
+
     if last.index <= shared.commit_index() && !restores_lost_state(shared, last.index) {
         // This server has what it includes: the leader can continue with entries.
         acknowledge(shared, from, last);
@@ -270,6 +287,7 @@ pub(crate) fn handle_install_snapshot(shared: &mut Shared, from: NodeId, chunk: 
     // A chunk that is being stored, or waits for the term, has its own reply soon.
     let is_idle = incoming.storing_to.is_none() && shared.durability.is_hard_state_durable();
     let needed = incoming.stored;
+
     if is_new {
         store_next_chunk(shared);
     } else if is_idle {
@@ -281,6 +299,7 @@ pub(crate) fn handle_install_snapshot(shared: &mut Shared, from: NodeId, chunk: 
 pub(crate) fn store_next_chunk(shared: &mut Shared) {
     // A snapshot on disk may name this term, which must be durable first.
     let Some(incoming) = shared.incoming.as_mut().filter(|_| shared.durability.is_hard_state_durable()) else { return };
+
     let (last, offset) = (incoming.last, incoming.stored);
     if let Some(WaitingChunk { data, done }) = incoming.take_next() {
         shared.emit(Effect::StoreChunk { last, offset, data, done });
@@ -311,11 +330,14 @@ pub(crate) fn handle_chunk_stored(shared: &mut Shared, role: &Role, last: LogPos
     if incoming.storing_to != Some(offset) {
         return;
     }
+
     incoming.stored = offset;
     incoming.storing_to = None;
+
     if let Some(leader) = role.followed().filter(|leader| *leader == incoming.sender) {
         shared.send(leader, Body::InstallSnapshotReply { last, offset });
     }
+
     store_next_chunk(shared);
 }
 
@@ -339,7 +361,9 @@ pub(crate) fn handle_received(shared: &mut Shared, role: &Role, snapshot: Snapsh
         shared.note_snapshot(snapshot);
         install_if_state_lost(shared, last);
     }
+
     shared.incoming.take_if(|incoming| incoming.last == last);
+
     // The leader may have moved on to a later snapshot meanwhile.
     if let Some(leader) = role.followed() {
         acknowledge(shared, leader, last);
@@ -393,6 +417,7 @@ pub(crate) fn in_use<'a>(shared: &'a Shared, role: &'a Role) -> impl Iterator<It
         Role::Leader(leader) => Some(leader.progress.values()),
         Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => None,
     };
+
     let outgoing = progress.into_iter().flatten().filter_map(Progress::outgoing).map(|outgoing| outgoing.last);
     shared.snapshot().map(|latest| latest.last).into_iter().chain(outgoing)
 }

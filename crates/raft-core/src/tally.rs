@@ -61,6 +61,7 @@ impl Votes {
                 None => {}
             }
         }
+
         if granted >= majority(total) {
             VoteResult::Won
         // Without voters nothing is decided.
@@ -79,6 +80,7 @@ impl Votes {
             VoteDecision::Granted | VoteDecision::Refused(_) => None,
         });
         let lost: Vec<_> = lost.collect();
+
         let may_miss = |silent_may_have_it: bool| {
             may_miss_committed(configuration, last_log, &lost, |voter, position| match self.answers.get(&voter) {
                 Some(VoteDecision::Granted) => false,
@@ -87,6 +89,7 @@ impl Votes {
                 None => silent_may_have_it,
             })
         };
+
         if !may_miss(true) {
             VoteResult::Won
         } else if may_miss(false) {

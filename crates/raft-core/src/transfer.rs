@@ -39,10 +39,12 @@ fn choose(shared: &Shared, leader: &Leader, to: Option<NodeId>) -> Result<NodeId
     if let Some(Transfer { to: chosen, .. }) = leader.transfer {
         return Err(TransferFailure::UnderWay { to: chosen });
     }
+
     if let Some(to) = to {
         let is_follower = leader.progress.contains_key(&to) && is_eligible_target(shared, to);
         return if is_follower { Ok(to) } else { Err(TransferFailure::NotAFollower) };
     }
+
     best_target(shared, leader).ok_or(TransferFailure::NobodyHeard)
 }
 

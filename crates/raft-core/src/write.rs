@@ -40,6 +40,7 @@ impl fmt::Display for Write {
                 write!(f, " vote={chosen}")?;
             }
         }
+
         if let Some(base) = self.restart_after {
             write!(f, " restart after {base}")?;
         }
@@ -51,6 +52,7 @@ impl fmt::Display for Write {
             write_spaced(f, &self.entries)?;
             f.write_str("]")?;
         }
+
         Ok(())
     }
 }

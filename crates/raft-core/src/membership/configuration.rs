@@ -247,12 +247,14 @@ impl fmt::Display for Configuration {
         if self.is_empty() {
             return f.write_str("nobody");
         }
+
         f.write_str("voters")?;
         self.voters_in(Half::Old).try_for_each(|id| write!(f, " {}", id.as_u64()))?;
         if self.is_joint() {
             f.write_str(" →")?;
             self.voters_in(Half::New).try_for_each(|id| write!(f, " {}", id.as_u64()))?;
         }
+
         let plus = |becomes_voter: bool| if becomes_voter { "+" } else { "" };
         let mut word = " learners";
         for (id, _, role) in self.member_roles() {
@@ -261,6 +263,7 @@ impl fmt::Display for Configuration {
                 word = "";
             }
         }
+
         let mut word = " then";
         for (id, _, role) in self.member_roles() {
             if let MemberRole::Outgoing { then: Some(learner) } = role {
@@ -268,12 +271,14 @@ impl fmt::Display for Configuration {
                 word = "";
             }
         }
+
         if let Some(lease) = self.read_lease {
             write!(f, ", leases of {} ms", lease.as_millis())?;
         }
         if self.feature_level > 0 {
             write!(f, ", feature level {}", self.feature_level)?;
         }
+
         Ok(())
     }
 }

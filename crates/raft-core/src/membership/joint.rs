@@ -21,6 +21,7 @@ impl Configuration {
             }
             MemberRole::Learner { .. } => Some((id, (member.clone(), role.clone()))),
         };
+
         Self { members: self.members.iter().filter_map(settle).collect(), ..*self }
     }
 
@@ -37,10 +38,12 @@ impl Configuration {
     /// If this configuration is joint.
     pub(crate) fn changed_by(&self, changes: &[MemberChange]) -> Result<Self, ChangeRefusal> {
         assert!(!self.is_joint(), "one change at a time: {self}");
+
         let mut wanted = self.clone();
         for change in changes {
             wanted.apply(self, change)?;
         }
+
         wanted.check_limits(self)?;
         Ok(self.towards(wanted))
     }
@@ -52,6 +55,7 @@ impl Configuration {
         {
             return Err(ChangeRefusal::AddressTooLong { id: *id });
         }
+
         let unknown = |id: &NodeId| ChangeRefusal::UnknownMember { id: *id };
         match change {
             MemberChange::AddLearner { id, member, becomes_voter } => match self.members.get_mut(id) {
@@ -75,6 +79,7 @@ impl Configuration {
                 if !current.has(*id, member.disk) {
                     return Err(ChangeRefusal::NotYetALearner { id: *id });
                 }
+
                 *role = MemberRole::Voter;
             }
             MemberChange::Demote { id } => {
@@ -86,12 +91,14 @@ impl Configuration {
             }
             MemberChange::Replace { id, member } => {
                 let (known, role) = self.members.get_mut(id).ok_or_else(|| unknown(id))?;
+
                 if known.disk != member.disk && role.votes() {
                     *role = MemberRole::Learner { becomes_voter: true };
                 }
                 *known = member.clone();
             }
         }
+
         Ok(())
     }
 
@@ -102,6 +109,7 @@ impl Configuration {
             let counts = |role: &MemberRole| !matches!(role, MemberRole::Learner { becomes_voter: false });
             configuration.member_roles().filter(|(_, _, role)| counts(role)).count()
         };
+
         if self.voters().next().is_none() {
             Err(ChangeRefusal::NoVoterLeft)
         } else if to_be(self) > MAX_VOTERS && to_be(self) > to_be(before) {
@@ -132,11 +140,14 @@ impl Configuration {
             };
             members.insert(id, next);
         }
+
+        // A voter that is removed still votes in C_old.
         for (&id, (member, role)) in &self.members {
             if role.votes() {
                 members.entry(id).or_insert_with(|| (member.clone(), MemberRole::Outgoing { then: None }));
             }
         }
+
         Self { members, ..*self }
     }
 }

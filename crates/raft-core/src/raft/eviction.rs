@@ -51,6 +51,7 @@ impl Raft {
             Role::Leader(leader) => Some(&leader.progress),
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => None,
         };
+
         let waiting = followers.into_iter().flatten().filter(|(_, progress)| waits_for_evicted(&self.shared, progress));
         waiting.map(|(peer, progress)| (*peer, progress.next))
     }
@@ -93,6 +94,7 @@ fn waits_for_evicted(shared: &Shared, progress: &Progress) -> bool {
 fn send(shared: &mut Shared, to: NodeId, progress: &mut Progress, entries: Vec<Entry>) {
     let first = progress.next;
     let mut entries = entries.into_iter().skip_while(|entry| entry.position.index < first).peekable();
+
     while waits_for_evicted(shared, progress) {
         let (mut index, mut size_bytes) = (progress.next, 0);
         let mut is_next = |entry: &Entry| {
@@ -101,10 +103,12 @@ fn send(shared: &mut Shared, to: NodeId, progress: &mut Progress, entries: Vec<E
             (index, size_bytes) = (index.next(), size_bytes + entry.size_bytes());
             fits && is_ours
         };
+
         let batch: Vec<Entry> = core::iter::from_fn(|| entries.next_if(&mut is_next)).collect();
         if batch.is_empty() {
             return;
         }
+
         replication::send_append(shared, to, progress, batch);
     }
 }

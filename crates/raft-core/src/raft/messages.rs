@@ -19,6 +19,7 @@ impl Raft {
     pub(super) fn handle_message(&mut self, sender: PeerIdentity, message: Message) -> Next {
         let PeerIdentity { id: from, disk, .. } = sender;
         let Message { term, body } = message;
+
         if from == self.shared.id() || !self.may_send(from, disk, &body) {
             self.shared.report(from, ProtocolViolation::NotAMember);
             return Next::Stay;
@@ -27,6 +28,7 @@ impl Raft {
             self.shared.report(from, ProtocolViolation::ImpossibleTerm);
             return Next::Stay;
         }
+
         match self.shared.note_incarnation(sender) {
             Freshness::Stale => return Next::Stay,
             Freshness::Restarted => {
@@ -42,6 +44,8 @@ impl Raft {
             }
             Freshness::Current => {}
         }
+
+        // Terms come first: the handlers below can then rely on a message of the current term (§3.3).
         match self.compare_terms(term, &body) {
             TermAction::Take => {}
             TermAction::AdoptTerm => {
@@ -59,6 +63,7 @@ impl Raft {
             }
             TermAction::Ignore => return Next::Stay,
         }
+
         self.dispatch(sender, term, body)
     }
 
@@ -69,6 +74,7 @@ impl Raft {
         if body.is_from_leader_or_candidate() {
             return true;
         }
+
         match (self.shared.membership.current().member(from), &self.role) {
             (Some(member), _) => member.disk == disk,
             (None, Role::Leader(leader)) => leader.progress.contains_key(&from),
@@ -179,6 +185,7 @@ impl Raft {
             | Body::HeartbeatReply { .. }
             | Body::ReadIndex { .. } => return self.dispatch_to_leader(from, body),
         }
+
         Next::Stay
     }
 
@@ -186,9 +193,11 @@ impl Raft {
     fn dispatch_to_leader(&mut self, from: NodeId, body: Body) -> Next {
         let Role::Leader(leader) = &mut self.role else { return Next::Stay };
         let shared = &mut self.shared;
+
         if let Some(progress) = leader.progress.get_mut(&from) {
             progress.note_contact(shared.now);
         }
+
         match body {
             Body::AppendEntriesReply(AppendResult::Matched(index)) => {
                 return commit::handle_matched(shared, leader, from, index);
@@ -210,6 +219,7 @@ impl Raft {
             | Body::TimeoutNow { .. }
             | Body::ReadIndexReply { .. } => unreachable!("handled by `dispatch`"),
         }
+
         Next::Stay
     }
 
@@ -230,10 +240,12 @@ impl Raft {
                 self.shared.emit(Effect::LeaderKnown { leader });
             }
         }
+
         let Role::Follower(follower) = &mut self.role else {
             unreachable!("the other roles have just become followers")
         };
         follower.leader = Some(leader);
+
         let silence = follower
             .last_leader_contact
             .replace(self.shared.now)
@@ -242,9 +254,12 @@ impl Raft {
         if let Some(silence) = silence.filter(|silence| *silence < self.shared.config.election_timeout_min) {
             self.shared.add_led_time(silence);
         }
+
+        // Hearing from the leader postpones the next election (§3.4).
         follower.waiting_since = self.shared.now;
         self.shared.removal_reported = false;
         follower.election_deadline = self.shared.random_election_deadline();
+
         true
     }
 }
