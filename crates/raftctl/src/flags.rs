@@ -107,10 +107,12 @@ fn endpoints(text: &str) -> Result<Vec<String>, String> {
                 "invalid --endpoints {shown}: expected HOST:PORT (IPv6 addresses in brackets: [::1]:7001)"
             ));
         }
+
         if !endpoints.iter().any(|known| known == endpoint) {
             endpoints.push(endpoint.to_owned());
         }
     }
+
     Ok(endpoints)
 }
 

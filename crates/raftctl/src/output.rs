@@ -185,6 +185,7 @@ impl<Out: Write, Notes: Write> Output<Out, Notes> {
         self.out.write_all(&text.out)?;
         // On a terminal the note must follow the result.
         self.out.flush()?;
+
         if !text.note.is_empty() {
             writeln!(self.notes, "{}", text.note)?;
         }
@@ -206,6 +207,7 @@ fn error_text(error: &CommandError, has_colour: bool) -> String {
         (Some(_), Some(oldest)) => format!("\nthe watch can only resume after a gap, with --from {oldest}"),
         (None, _) => String::new(),
     };
+
     let name = if error.is_cancelled { "cancelled" } else { error.name() };
     format!("{red}{name}:{plain} {}{doubt}{advice}", harmless(&error.message))
 }

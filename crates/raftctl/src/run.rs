@@ -34,6 +34,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
         Err(text) if text.exit_code() == 0 => print(&text.render().to_string()),
         Err(error) => refuse_flags(&arguments, &error),
     };
+
     let exit = ended.unwrap_or_else(|error| unwritable(&error));
     ExitCode::from(exit.0)
 }
@@ -43,6 +44,7 @@ fn run_line(line: &CommandLine) -> io::Result<Exit> {
     if line.words.is_empty() {
         return execute(line, None, &mut output);
     }
+
     match parser::parse(&line.words, Origin::CommandLine) {
         Ok(invocation) if matches!(invocation.mode(), Mode::WritesData(_) | Mode::Converts(_)) => {
             let mut notes = Output::new(line.flags.output, terminal(&io::stderr()), io::stderr(), io::stderr());
@@ -63,6 +65,7 @@ fn execute<Out: Write + Send, Notes: Write + Send>(
         Ok(session) => session,
         Err(message) => return output.write_error(&parser::usage(invocation.map(|one| one.spec), message)),
     };
+
     if invocation.is_none() && io::stdin().is_terminal() {
         // Watches and the observer run while the editor blocks this thread.
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
@@ -70,15 +73,18 @@ fn execute<Out: Write + Send, Notes: Write + Send>(
         runtime.shutdown_background();
         return ended;
     }
+
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let run = |invocation, output: &mut Output<Out, Notes>| {
         let ask = |_: &mut _, question: &str| caution::ask(question);
         caution::run(&invocation, output, ask, |output, invocation| runtime.block_on(invocation.run(&session, output)))
     };
+
     let ended = match invocation {
         Some(invocation) => run(invocation, output).and_then(|outcome| output.write_outcome(&outcome)),
         None => script::run(io::stdin().lock(), line.flags.keep_going, output, run),
     };
+
     // A pending name lookup cannot be cancelled, and may take long.
     runtime.shutdown_background();
     ended
@@ -108,6 +114,7 @@ fn refuse_flags(arguments: &[OsString], error: &clap::Error) -> io::Result<Exit>
         eprint!("{text}");
         return Ok(Exit::USAGE);
     }
+
     let spec = arguments.iter().skip(1).find_map(|word| commands::find(word.to_str()?));
     let first_line = text.lines().next().unwrap_or_default().trim_start_matches("error: ");
     standard_output(Form::Json).write_error(&parser::usage(spec, format!("{first_line}; see raftctl --help")))
@@ -130,6 +137,7 @@ fn unwritable(error: &io::Error) -> Exit {
     if error.kind() == io::ErrorKind::BrokenPipe {
         return Exit::DONE;
     }
+
     let error = CommandError::unwritable(error);
     // If standard error is gone too, only the exit code is left.
     let _ = writeln!(io::stderr(), "{}: {}", error.name(), error.message);

@@ -27,6 +27,7 @@ impl Session {
     ) -> Result<Self, Error> {
         let mut own = options.clone();
         own.is_one_shot = is_one_shot;
+
         Ok(Self {
             client: Client::with_options(config.clone(), own)?.outlasting_transfers(),
             config,

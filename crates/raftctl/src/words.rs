@@ -87,6 +87,7 @@ impl Cursor<'_> {
             self.at += 1;
             taken += 1;
         }
+
         (taken > 0).then_some((value & 0xFF) as u8)
     }
 }
@@ -98,11 +99,13 @@ impl Cursor<'_> {
 pub fn split(line: &[u8]) -> Result<Vec<Vec<u8>>, SplitError> {
     let is_blank = |byte| matches!(byte, b' ' | b'\t');
     let (mut words, mut at) = (Vec::new(), gap_end(line, 0, is_blank));
+
     while at < line.len() {
         let (word, end) = word_at(line, at, is_blank)?;
         words.push(word);
         at = gap_end(line, end, is_blank);
     }
+
     Ok(words)
 }
 
@@ -110,6 +113,7 @@ pub fn split(line: &[u8]) -> Result<Vec<Vec<u8>>, SplitError> {
 pub(crate) fn has_bare_json(line: &[u8]) -> bool {
     let is_blank = |byte| matches!(byte, b' ' | b'\t');
     let quotes = |text: &[u8]| text.split(|byte| *byte == b'"').count();
+
     let mut at = gap_end(line, 0, is_blank);
     while let Some(first) = line.get(at)
         && let Ok((word, end)) = word_at(line, at, is_blank)
@@ -118,8 +122,10 @@ pub(crate) fn has_bare_json(line: &[u8]) -> bool {
         if matches!(first, b'{' | b'[') && quotes(&word) < quotes(typed) {
             return true;
         }
+
         at = gap_end(line, end, is_blank);
     }
+
     false
 }
 
@@ -153,6 +159,7 @@ pub(crate) fn commands(text: &[u8]) -> impl Iterator<Item = &[u8]> {
             // Invalid text is one command to its end, and rejected as such.
             word_at(text, 0, is_end).map_or(text.len(), |(_, end)| end)
         };
+
         let (command, behind) = text.split_at_checked(end)?;
         rest = behind.split_first().map(|(_, behind)| behind);
         Some(command)
@@ -166,6 +173,7 @@ pub(crate) fn commands(text: &[u8]) -> impl Iterator<Item = &[u8]> {
 pub(crate) fn word_at(line: &[u8], at: usize, ends: impl Fn(u8) -> bool) -> Result<(Vec<u8>, usize), SplitError> {
     let mut cursor = Cursor { line, at };
     let mut word = Vec::new();
+
     while cursor.peek().is_some_and(|byte| !ends(byte)) {
         match cursor.next() {
             Some(b'\'') => single_quoted(&mut cursor, &mut word)?,
@@ -179,6 +187,7 @@ pub(crate) fn word_at(line: &[u8], at: usize, ends: impl Fn(u8) -> bool) -> Resu
             plain => word.extend(plain),
         }
     }
+
     Ok((word, cursor.at))
 }
 
@@ -229,9 +238,11 @@ fn ansi_escape(cursor: &mut Cursor<'_>) -> Result<u8, SplitError> {
         column,
         escape: format!("\\{}", letter.map(|byte| byte.escape_ascii().to_string()).unwrap_or_default()),
     };
+
     if let Some(octal) = cursor.digits(8, 3) {
         return Ok(octal);
     }
+
     match cursor.next() {
         Some(b'n') => Ok(b'\n'),
         Some(b't') => Ok(b'\t'),

@@ -129,10 +129,12 @@ impl Command for Get {
             None => client.get_with_expiry(key.clone(), session.reads()).await.map(|got| (got.found, got.details))?,
         };
         let expiry = details.and_then(|details| *details.expiries.first()?);
+
         if got.item.is_none() {
             habits::note_pattern(sink, "scan", &key);
             redis_data::note_empty(session, sink, "get").await;
         }
+
         Ok(Got { key, found: got.item.map(Value::of), expiry, revision: got.revision.0, raw: self.raw })
     }
 
@@ -241,10 +243,12 @@ pub(crate) struct Set {
 impl Set {
     fn parse(arguments: &Arguments) -> Parsed {
         arguments.at_most_one_of(&["--if-absent", "--keep-lease"])?;
+
         let value = match arguments.is_dash(1) {
             true => ValueSource::StandardInput,
             false => ValueSource::Given(arguments.required(1).to_vec()),
         };
+
         Ok(Box::new(Self {
             key: arguments.key()?,
             value,
@@ -265,12 +269,15 @@ impl Command for Set {
             ValueSource::Given(value) => Bytes::from(value.clone()),
             ValueSource::StandardInput => read_standard_input()?,
         };
+
         if keeps_lease {
             return put_existing("set", session, Put { key, value: Some(value), lease: PutLease::Keep }).await;
         }
+
         let has_large_value = is_large(&value);
         let written = session.client().set_with(key, value, SetOptions { if_absent, lease }).await;
         let written = written.map_err(|error| write_error(error, has_large_value))?;
+
         Ok(Written { op: "set", set: written.result, needs_key: false, revision: written.revision.0 })
     }
 
@@ -322,10 +329,12 @@ fn read_standard_input() -> Result<Bytes, CommandError> {
     let mut value = Vec::new();
     let read = std::io::stdin().lock().take(MAX_PUT_BYTES as u64 + 1).read_to_end(&mut value);
     read.map_err(|error| CommandError::usage(format!("cannot read standard input: {error}")))?;
+
     if value.len() > MAX_PUT_BYTES {
         let message = format!("standard input is longer than the limit of {MAX_PUT_BYTES} bytes");
         return Err(CommandError::new(FailureKind::TooLarge, message));
     }
+
     Ok(value.into())
 }
 

@@ -36,6 +36,7 @@ impl CommandLine {
     pub(crate) fn read(arguments: &[OsString]) -> Result<Self, clap::Error> {
         let mut found = matches(Flags::all(), arguments)?;
         let words: Vec<_> = Flags::from_arg_matches(&found)?.command.into_iter().map(OsString::into_vec).collect();
+
         // `clap` stops at the command, because only the command's row distinguishes a global flag from a value that looks like one.
         // It reads the later flags in a second pass, in which they come first.
         let later_flags = parser::global_flags(&words);
@@ -44,6 +45,7 @@ impl CommandLine {
             reordered.splice(1..1, later_flags);
             found = matches(Flags::all(), &reordered)?;
         }
+
         Ok(Self { flags: Flags::from_arg_matches(&found)?, security: Security::from_arg_matches(&found)?, words })
     }
 }

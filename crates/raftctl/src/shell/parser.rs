@@ -46,11 +46,13 @@ pub(crate) fn parse(words: &[Vec<u8>], origin: Origin) -> Result<Invocation, Com
 pub(crate) fn global_flags(words: &[Vec<u8>]) -> Vec<OsString> {
     let Some((name, rest)) = words.split_first() else { return Vec::new() };
     let spec = commands::find(&String::from_utf8_lossy(name)).unwrap_or(&Spec::DEFAULT);
+
     let global = |token| {
         let Ok(Token::GlobalFlag { name, value }) = token else { return None };
         let word = [Some(name.as_bytes()), value].into_iter().flatten().collect::<Vec<_>>().join(&b'=');
         Some(OsString::from_vec(word))
     };
+
     tokens(spec, rest).into_iter().filter_map(global).collect()
 }
 
@@ -78,15 +80,18 @@ fn invocation(spec: &'static Spec, words: &[Vec<u8>], origin: Origin) -> Result<
             }
         }
     }
+
     if wants_help {
         return Ok(help::about(spec));
     }
+
     check_count(spec, &arguments.words)?;
     if let Some(word) = arguments.words.first_mut()
         && spec.subcommands().any(|subcommand| word.eq_ignore_ascii_case(subcommand.as_bytes()))
     {
         word.make_ascii_lowercase();
     }
+
     Ok(Invocation { reads, ..Invocation::new(spec, (spec.parse)(&arguments)?) })
 }
 
@@ -119,6 +124,7 @@ fn tokens<'a>(spec: &Spec, words: &'a [Vec<u8>]) -> Vec<Result<Token<'a>, String
             _ => tokens.push(Ok(Token::Word(word))),
         }
     }
+
     tokens
 }
 
@@ -128,6 +134,7 @@ fn flag<'a>(spec: &Spec, word: &'a [u8], rest: &mut impl Iterator<Item = &'a [u8
     let (spelling, attached) = (parts.next().unwrap_or_default(), parts.next());
     let name = str::from_utf8(spelling).unwrap_or_default();
     let mut value = || attached.or_else(|| rest.next()).ok_or_else(|| format!("{name} needs a value"));
+
     if let Some(flag) = spec.flag(name) {
         let value = match flag.value {
             Some(placeholder) => Some(value().map_err(|error| format!("{error}: {name} {placeholder}"))?),
@@ -136,6 +143,7 @@ fn flag<'a>(spec: &Spec, word: &'a [u8], rest: &mut impl Iterator<Item = &'a [u8
         };
         return Ok(Token::Flag { name: flag.name, value });
     }
+
     match Flags::takes_value(name) {
         Some(true) => Ok(Token::GlobalFlag { name, value: Some(value()?) }),
         Some(false) => Ok(Token::GlobalFlag { name, value: attached }),
@@ -151,6 +159,7 @@ fn unknown_command(name: &str) -> CommandError {
         (None, None) => "`help` lists the commands".to_owned(),
     };
     let hint = extra::hint(name).unwrap_or(&hint);
+
     let message = format!("unknown command {}; {hint}", printable(name.as_bytes()));
     // A line of binary data may begin with a word of megabytes.
     CommandError { op: name.chars().take(MAX_PRINTED).collect(), ..CommandError::usage(message) }
@@ -161,6 +170,7 @@ fn unknown_flag(spec: &Spec, spelling: &[u8]) -> String {
         Flags::all().get_arguments().filter_map(|flag| Some(format!("--{}", flag.get_long()?))).collect();
     let names = spec.flags.iter().map(|flag| flag.name).chain(global.iter().map(String::as_str));
     let typed = String::from_utf8_lossy(spelling);
+
     let hint = match (habits::for_flag(spelling), nearest(&typed, names)) {
         // Users of etcdctl expect `get` to read ranges.
         _ if spec.name == "get" && matches!(spelling, b"--prefix" | b"--from-key" | b"--to-key") => {
@@ -170,6 +180,7 @@ fn unknown_flag(spec: &Spec, spelling: &[u8]) -> String {
         (None, Some(near)) => format!("did you mean {near}?"),
         (None, None) => "put `--` before a value that begins with a dash".to_owned(),
     };
+
     format!("`{}` has no flag {}; {hint}", spec.name, printable(spelling))
 }
 
@@ -188,6 +199,7 @@ fn check_count(spec: &Spec, words: &[Vec<u8>]) -> Result<(), String> {
     if words.len() < fewest {
         return Err(format!("missing argument; expected {}", spec.usage_line()));
     }
+
     if words.len() > most {
         let hint = habits::for_surplus(spec.name, words).map(|hint| format!("; {hint}")).unwrap_or_default();
         return Err(format!(
@@ -195,6 +207,7 @@ fn check_count(spec: &Spec, words: &[Vec<u8>]) -> Result<(), String> {
             spec.usage_line()
         ));
     }
+
     Ok(())
 }
 

@@ -198,14 +198,17 @@ impl<'a> Repl<'a> {
             Some(above) if invocation.mode() == Mode::Stream => self.start_watch(invocation, typed, &above),
             Some(_) | None => self.run_until_interrupted(&invocation, output)?,
         };
+
         // The next prompt should show a new leader without waiting for the observer.
         if let Some(Leadership { leader, term }) = outcome.as_ref().ok().and_then(|report| report.downcast()) {
             self.observer.note_leader(*leader, *term);
         }
+
         output.write_outcome(&outcome)?;
         if self.is_timing {
             eprintln!("({:.1} ms)", started.elapsed().as_secs_f64() * 1e3);
         }
+
         Ok(if outcome.is_ok() { Ending::Done } else { Ending::Failed })
     }
 
@@ -217,6 +220,7 @@ impl<'a> Repl<'a> {
     ) -> io::Result<Outcome> {
         let ask = |repl: &mut Self, question: &str| repl.input.ask(question);
         let careful = CarefulDelete::instead_of(invocation);
+
         caution::run(careful.as_ref().unwrap_or(invocation), self, ask, |repl, invocation| {
             repl.runtime.block_on(async {
                 tokio::select! {
@@ -270,6 +274,7 @@ impl<'a> Repl<'a> {
         self.remove_finished_watches();
         let running = self.watches.len();
         self.watches = JoinSet::new();
+
         if running > 0 {
             let plural = if running == 1 { "" } else { "es" };
             eprintln!("{running} watch{plural} ended");

@@ -39,9 +39,11 @@ pub(crate) fn run<Out: Write, Notes: Write>(
 ) -> io::Result<Exit> {
     let mut first_failure = None;
     let mut is_first = true;
+
     loop {
         let line = next_line(&mut input);
         let line = if std::mem::take(&mut is_first) { line.and_then(without_mark) } else { line };
+
         let result = match line {
             Ok(None) => break,
             Ok(Some(line)) => match read(line) {
@@ -55,6 +57,7 @@ pub(crate) fn run<Out: Write, Notes: Write>(
                 return Ok(first_failure.unwrap_or(exit));
             }
         };
+
         let exit = output.write_outcome(&result)?;
         if result.is_err() {
             first_failure.get_or_insert(exit);
@@ -63,6 +66,7 @@ pub(crate) fn run<Out: Write, Notes: Write>(
             }
         }
     }
+
     Ok(first_failure.unwrap_or(Exit::DONE))
 }
 
@@ -72,11 +76,13 @@ pub(crate) fn run<Out: Write, Notes: Write>(
 /// If the script is UTF-16.
 fn without_mark(line: Option<Line>) -> io::Result<Option<Line>> {
     let Some(Line::Whole(mut bytes)) = line else { return Ok(line) };
+
     // Also without a mark: no command has a zero byte among its first two.
     if let [0xFF, 0xFE, ..] | [0xFE, 0xFF, ..] | [1..=0xFF, 0, ..] | [0, 1..=0xFF, ..] = *bytes {
         let message = "it is UTF-16; save it as UTF-8, or convert it with `iconv -f UTF-16 -t UTF-8`";
         return Err(io::Error::new(io::ErrorKind::InvalidData, message));
     }
+
     if bytes.starts_with("\u{feff}".as_bytes()) {
         bytes.drain(.."\u{feff}".len());
     }
@@ -138,6 +144,7 @@ pub(super) fn parse_any_line(line: &[u8]) -> Result<Option<Invocation>, CommandE
         Ok(words) => words,
         Err(error) => return Err(refusal(line, FailureKind::Usage, error.to_string())),
     };
+
     let invocation = parser::parse(&words, Origin::Session)?;
     Ok(Some(Invocation { note: words::has_bare_json(line).then(|| habits::BARE_JSON.to_owned()), ..invocation }))
 }
@@ -159,6 +166,7 @@ fn next_line(input: &mut impl BufRead) -> io::Result<Option<Line>> {
     if input.by_ref().take(longest as u64).read_until(b'\n', &mut line)? == 0 {
         return Ok(None);
     }
+
     if line.last() == Some(&b'\n') {
         line.pop();
     } else if line.len() == longest {
@@ -167,10 +175,12 @@ fn next_line(input: &mut impl BufRead) -> io::Result<Option<Line>> {
     if line.len() <= MAX_LINE_BYTES + 1 && line.last() == Some(&b'\r') {
         line.pop();
     }
+
     if line.len() > MAX_LINE_BYTES {
         line.truncate(BEGINNING_BYTES);
         return Ok(Some(Line::TooLong { beginning: line }));
     }
+
     Ok(Some(Line::Whole(line)))
 }
 
