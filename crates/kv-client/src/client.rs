@@ -141,6 +141,7 @@ impl Client {
         // The renewal of a lock cannot wait for a server that is alive but stuck.
         let is_lengthy = request.is_lengthy() && self.first_attempt_limit.is_none();
         let kind = request.kind();
+
         let mut call = Call::new(request, deadline);
         Box::pin(async move {
             let mut connection: Option<Arc<Connection>> = None;
@@ -148,6 +149,7 @@ impl Client {
             let mut first_attempt_limit = self.first_attempt_limit;
             let mut at = now();
             let mut action = call.attempt(state, at);
+
             loop {
                 action = match action {
                     Action::Connect { ref address, until } => {
@@ -165,6 +167,7 @@ impl Client {
                                 raced
                             }
                         };
+
                         match pooled {
                             Ok((_, pooled)) if has_password && !pooled.connection.is_confidential => {
                                 call.fail(Error::denied(NOT_CONFIDENTIAL))
@@ -178,10 +181,12 @@ impl Client {
                     }
                     Action::Send { ref body, ref payload, until, deadline } => {
                         let connection = connection.as_ref().expect("a call connects before it sends");
+
                         // A large request may need longer than an attempt, and a retry would double that.
                         let is_lengthy = is_lengthy || payload.len() > LARGE_BYTES;
                         let until = first_attempt_limit.take().map_or(until, |limit| until.min(at + limit));
                         let limits = Limits { is_lengthy, kind, ..Limits::new(until.into(), deadline.into()) };
+
                         let sent = self.send(connection, body, payload, limits).await;
                         at = now();
                         match sent {

@@ -134,10 +134,12 @@ impl Client {
             };
             return self.put_large(if_absent.then(|| Compare::absent(key.clone())), key, value, lease).await;
         }
+
         let command = match lease {
             None => Command::Set { key, value, if_absent },
             Some(lease) => Command::SetLeased { key, value, if_absent, lease },
         };
+
         self.write_for(command, |effect| match effect {
             Effect::Set { set } => Ok(set),
             other => Err(other),
@@ -157,6 +159,7 @@ impl Client {
         if expected.len().max(new.len()) > MAX_VALUE_BYTES {
             return self.put_large(Some(Compare::value_is(key.clone(), expected)), key, new, PutLease::Keep).await;
         }
+
         self.write_for(Command::CompareAndSwap { key, expected, new }, |effect| match effect {
             Effect::Swapped { swapped } => Ok(swapped),
             other => Err(other),
@@ -198,6 +201,7 @@ impl Client {
             let batch = self.execute(Op::Delete(keys.clone())).await;
             let OpResponse { results, revision } = batch.map_err(|error| error.in_doubt_if(result > 0))?;
             let [OpResult::Deleted { keys, more }] = *results else { return Err(unexpected(&results).in_doubt(true)) };
+
             result += keys;
             if !more {
                 return Ok(WriteResponse { result, revision });

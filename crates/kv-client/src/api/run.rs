@@ -33,6 +33,7 @@ impl Client {
     #[doc(hidden)]
     pub async fn run<'o>(&self, op: &'o Op, consistency: Consistency) -> Result<Ran<'o>, Error> {
         op.validate().map_err(|refusal| Error::refused(&refusal))?;
+
         if op.only_reads() {
             let pin = Pin::new(self, consistency);
             let read = CallRequest::ReadOp(Read::Outlined(op.clone(), pin.id), consistency);
@@ -42,6 +43,7 @@ impl Client {
                 ran => return ran,
             }
         }
+
         self.run_in_log(op).await
     }
 
@@ -54,8 +56,10 @@ impl Client {
     async fn run_as<'o>(&self, request: CallRequest, op: &'o Op, pin: Arc<Pin>) -> Result<Ran<'o>, Error> {
         let is_change = request.is_change();
         let (body, payload) = self.call(request, self.deadline()).await?;
+
         let foreign = || unexpected(&body).in_doubt(is_change);
         let revision = disguise::acknowledged_at(&body).ok_or_else(foreign)?;
+
         let (outline, bounded) = match Outline::from_payload(&payload) {
             Some(outline) => (outline, None),
             None => {
@@ -64,6 +68,7 @@ impl Client {
             }
         };
         let (steps, has_changed) = (outline.steps(op).ok_or_else(foreign)?, outline.has_changed);
+
         pin.set_held(outline.has_reads && bounded.is_none());
         let reads = outline.has_reads.then(|| (pin, Arc::new(Trail::new(&steps, outline, revision))));
         Ok(Ran { steps, revision, has_changed, bounded, reads })
@@ -86,14 +91,17 @@ impl Ran<'_> {
         if let Some(results) = self.bounded.take() {
             return Ok(OpResponse { results, revision });
         }
+
         let pages_of = |(place, (op, _)): (usize, &(&Op, _))| {
             let (Op::Get(get) | Op::GetAt(get, _)) = op else { return None };
             self.pages(place, get.keys.clone(), Wanted::of(get))
         };
         let mut reads: Vec<Pages> = self.steps.iter().enumerate().filter_map(pages_of).collect();
         let mut results: Vec<OpResult> = self.steps.into_iter().map(|(_, result)| result).collect();
+
         let failed = |error: Error| if self.has_changed { error.after_write() } else { error };
         Pages::begin(&mut reads).await.map_err(failed)?;
+
         let empty =
             results.iter_mut().filter_map(|result| if let OpResult::Got(page) = result { Some(page) } else { None });
         let mut rest = &mut *reads;
@@ -101,9 +109,11 @@ impl Ran<'_> {
             while let Some(more) = Pages::next_of_first(rest).await.map_err(failed)? {
                 page.items.extend(more.into_iter().map(|listed| listed.item));
             }
+
             let Some(pages) = rest.split_off_first_mut() else { break };
             (page.counted, page.next) = (pages.count() - page.items.len() as u64, pages.beyond().cloned());
         }
+
         Ok(OpResponse { results, revision })
     }
 }

@@ -50,12 +50,14 @@ impl Client {
     pub(super) async fn delete_in_batches(&self, command: Command) -> Result<WriteResponse<u64>, Error> {
         let deadline = self.deadline();
         let mut result = 0;
+
         loop {
             let batch = self.write(command.clone(), deadline).await;
             let Outcome { revision, effect } = batch.map_err(|error| error.in_doubt_if(result > 0))?;
             let (Effect::Deleted { keys, more } | Effect::Revoked { keys, more }) = effect else {
                 return Err(unexpected(&effect).in_doubt(true));
             };
+
             result += keys;
             if !more {
                 return Ok(WriteResponse { result, revision });

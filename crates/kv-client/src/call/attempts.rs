@@ -140,6 +140,7 @@ impl Attempts {
             None if self.was_reached => (ErrorKind::Timeout, "no response in time".to_owned()),
             None => (ErrorKind::Unavailable, "no endpoint was reachable in time".to_owned()),
         };
+
         Error::new(kind, reason).in_doubt(self.in_doubt)
     }
 
@@ -162,12 +163,14 @@ impl Attempts {
         if *why == ConnectionError::Busy {
             return Next::Failed(Error::new(ErrorKind::Overloaded, why.to_string()).in_doubt(self.was_in_doubt));
         }
+
         if *why == ConnectionError::NotSent {
             self.in_doubt = self.was_in_doubt;
         }
         if !matches!(self.last_error, Some(AttemptError::NotInTime(_))) {
             self.last_error = Some(AttemptError::Unanswered(format!("{address}: {why}")));
         }
+
         Next::Retry(RetryTarget::Elsewhere)
     }
 
@@ -270,15 +273,18 @@ impl Attempts {
     /// Nothing was applied, and a new envelope may do better.
     fn renew(&mut self, renewal: Renewal, refusal: &Refusal) -> Next {
         self.in_doubt = false;
+
         // The responses that fill the session are in flight: it is only a matter of time.
         self.renewals += u32::from(renewal != Renewal::Envelope);
         if self.renewals > MAX_RENEWALS {
             return Next::Failed(Error::refused(refusal));
         }
+
         self.last_error = Some(match renewal {
             Renewal::Envelope => AttemptError::Full(refusal.to_string()),
             Renewal::Clock | Renewal::Session => AttemptError::Unanswered(refusal.to_string()),
         });
+
         Next::Renew(renewal)
     }
 }

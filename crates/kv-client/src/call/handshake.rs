@@ -62,10 +62,12 @@ impl KnownCluster {
             (None, Some(theirs)) => known.id = Some(theirs),
             (Some(_), Some(_)) | (_, None) => {}
         }
+
         let is_outside = welcome.cluster.is_none() && known.id.is_some();
         if !is_outside {
             known.observe(Stamp(welcome.cluster_time_ns), now);
         }
+
         Ok(Greeting { leader: welcome.leader.as_ref().map(|(_, address)| address.clone()), is_outside })
     }
 

@@ -102,10 +102,12 @@ impl Call {
         if now >= self.deadline || self.is_too_late_for_another(client, now) {
             return Action::Finish(Err(self.attempts.timed_out()));
         }
+
         self.address = match self.request.consistency() {
             Some(consistency) => client.routing().for_read(consistency, self.skipped, now),
             None => client.routing().choose(),
         };
+
         let until = self.until(client.config.connect_limit(self.attempts.ended), now);
         Action::Connect { address: Arc::clone(&self.address), until }
     }
@@ -122,9 +124,11 @@ impl Call {
             let next = self.attempts.no_leader(outside(&self.address));
             return self.follow(client, next, Bytes::new(), now);
         }
+
         if let Some(leader) = &greeting.leader {
             client.routing().learn_leader(leader, now);
         }
+
         match self.request.encode(client, self.deadline, now) {
             Ok((body, payload)) => {
                 let until = self.response_due(client, now);
@@ -204,6 +208,7 @@ impl Call {
     fn follow(&mut self, client: &ClientState, next: Next, payload: Bytes, now: Instant) -> Action {
         self.attempts.ended += 1;
         self.log(&next);
+
         match next {
             Next::Done(body) => {
                 client.note_seen(&body);
@@ -228,6 +233,7 @@ impl Call {
                 self.skipped += usize::from(!matches!(self.request, CallRequest::StateHash { .. }));
             }
         }
+
         // The next endpoint need not wait for a dead one; but a whole round of dead ones is a reason to pause.
         let is_round_over = self.attempts.ended.is_multiple_of(client.config.endpoint_count());
         if target == RetryTarget::Later || is_round_over { self.pause(client, now) } else { self.attempt(client, now) }
@@ -237,6 +243,7 @@ impl Call {
     fn renew(&mut self, client: &ClientState, renewal: Renewal, now: Instant) -> Action {
         // Dropped before any pause: while it counts as unanswered, the store keeps all replies after it.
         let refused = self.request.unseal();
+
         match renewal {
             Renewal::Envelope => {
                 drop(refused);

@@ -249,8 +249,10 @@ impl CallRequest {
             *read = ops::Read::Op(op.without_past());
             return true;
         }
+
         let Self::Write(SessionWrite { content: WriteForm::Op(write), sealed }) = self else { return false };
         let ops::Write::Outlined(op, _) = write else { return false };
+
         *write = ops::Write::Op(op.without_past());
         sealed.iter_mut().for_each(|(ticket, envelope)| *envelope = write.seal(ticket.header(), &client.principal));
         true
@@ -295,15 +297,18 @@ impl SessionWrite {
         if let Some((_, envelope)) = &self.sealed {
             return Ok(envelope.clone());
         }
+
         let ticket = take_ticket(client, self.content.kind(), deadline, now)?;
         let envelope = match &self.content {
             WriteForm::Command(command) => ticket.header().seal(&client.principal, command),
             WriteForm::Op(write) => write.seal(ticket.header(), &client.principal),
         };
+
         if envelope.len() > MAX_ENVELOPE_BYTES {
             let message = format!("the request has {} bytes, the limit is {MAX_ENVELOPE_BYTES}", envelope.len());
             return Err(Error::new(ErrorKind::TooLarge, message));
         }
+
         self.sealed = Some((ticket, envelope.clone()));
         Ok(envelope)
     }

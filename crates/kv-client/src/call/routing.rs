@@ -73,6 +73,7 @@ impl Routing {
     /// The server at `address` knows no leader: the next attempt uses another one.
     pub(crate) fn move_on(&mut self, address: &str, now: Instant) {
         self.distances.avoid(address, now + IGNORED_FOR);
+
         if self.leader.as_deref() == Some(address) {
             self.leader = None;
         }

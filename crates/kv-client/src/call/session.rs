@@ -72,8 +72,10 @@ impl Sessions {
         if self.end_with_each_write {
             return Ok(Ticket { header: SessionHeader::only(draw(), now, deadline), sessions: self.clone() });
         }
+
         let mut live = self.lock();
         live.retain(|session| !session.was_idle_too_long(now));
+
         let is_full = live.len() >= max_sessions;
         let header = match live.iter_mut().find(|session| session.spread() < MAX_SPREAD) {
             Some(session) => session.next(now, deadline),
@@ -88,6 +90,7 @@ impl Sessions {
                 header
             }
         };
+
         Ok(Ticket { header, sessions: self.clone() })
     }
 

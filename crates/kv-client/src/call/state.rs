@@ -40,6 +40,7 @@ impl ClientState {
         config.check()?;
         let principal = Principal::new(Bytes::copy_from_slice(&config.principal))
             .map_err(|error| Error::new(ErrorKind::Invalid, error.to_string()))?;
+
         Ok(Self {
             principal,
             sessions: if is_one_shot { Sessions::of_one_write_each() } else { Sessions::default() },
@@ -99,6 +100,7 @@ impl ClientState {
             | ResponseBody::Unwatched
             | ResponseBody::Backup(_) => return,
         };
+
         self.seen.fetch_max(revision.0, Ordering::AcqRel);
     }
 

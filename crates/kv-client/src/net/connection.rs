@@ -76,6 +76,7 @@ impl Connection {
         // A server may be slow to read, and respond all the same.
         let _ = socket.allow_slow_reader();
         let overhead_bytes = Arc::new(AtomicU64::new(socket.written_bytes()));
+
         let (reading, writing) = tokio::io::split(parts.io);
         let in_flight = Arc::new(InFlight::default());
         let closer = CloseOnDrop(Arc::clone(&in_flight));
@@ -83,6 +84,7 @@ impl Connection {
         let writer =
             tokio::spawn(write_requests(writing, socket.clone(), Arc::clone(&overhead_bytes), Arc::clone(&in_flight)));
         let tasks = [reader.abort_handle(), writer.abort_handle()];
+
         let is_confidential = socket.peer_address().is_some_and(|address| address.ip().to_canonical().is_loopback());
         let (logins, last_denial) = Default::default();
         Self {
@@ -195,15 +197,18 @@ impl Connection {
     ) -> Result<(Response, Bytes), ConnectionError> {
         let mut now = Instant::now();
         let mut wait = Wait::new(limits, now, self.traffic(upload_end));
+
         loop {
             if let Ok(response) = timeout_at(wait.next_check(now), &mut *response).await {
                 return response.map_err(|_| ConnectionError::Lost(self.close_reason()));
             }
+
             now = Instant::now();
             if wait.is_over(now, self.traffic(upload_end)) {
                 self.close_if_cut(wait.patience);
                 return Err(ConnectionError::Silent);
             }
+
             if limits.is_lengthy && wait.is_silent(now) {
                 self.in_flight.probe();
             }
@@ -318,11 +323,13 @@ async fn read_frames(
     closer: CloseOnDrop,
 ) {
     let in_flight = &closer.0;
+
     // A server that is reached without TCP is on this machine, and its client has no other.
     let is_checked = socket.peer_address().is_some();
     let mut silence = Silence::new(round_trip);
     let mut checks = interval_at(Instant::now() + CHECK_INTERVAL, CHECK_INTERVAL);
     checks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+
     let mut codec = FrameCodec::new(MAX_FRAME_BYTES);
     let reason = loop {
         match codec.decode(&mut buffer) {
@@ -343,10 +350,12 @@ async fn read_frames(
             Ok(None) => {}
             Err(error) => break format!("the server sent an invalid frame: {error}"),
         }
+
         if matches!(purpose, Purpose::Watches) {
             // Watches take what they have before there is more, so that only slow ones are ended.
             tokio::task::yield_now().await;
         }
+
         let read = tokio::select! {
             biased;
             read = reading.read_buf(&mut buffer) => read,
@@ -360,12 +369,14 @@ async fn read_frames(
                 continue;
             }
         };
+
         match read {
             Ok(0) => break "the server closed the connection".to_owned(),
             Ok(read_bytes) => in_flight.note_received(read_bytes),
             Err(error) => break format!("the connection broke: {error}"),
         }
     };
+
     tracing::debug!(reason, "connection ended");
     in_flight.close(reason);
 }
@@ -383,6 +394,7 @@ async fn write_requests(
             // A connection lives long, and is idle for most of it.
             bytes = BytesMut::new();
         }
+
         bytes = in_flight.take_unsent(bytes).await;
         let written = async {
             writing.write_all(&bytes).await?;
@@ -391,6 +403,7 @@ async fn write_requests(
         if let Err(error) = written.await {
             return in_flight.close(format!("the connection broke: {error}"));
         }
+
         request_bytes += bytes.len() as u64;
         overhead_bytes.store(socket.written_bytes().saturating_sub(request_bytes), Ordering::Relaxed);
     }

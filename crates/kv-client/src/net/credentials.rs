@@ -87,11 +87,13 @@ impl Credentials {
                 return Ok((response, details));
             }
         }
+
         let begun = Instant::now();
         // Boxed, so that the future of every request stays small.
         if let Err(error) = Box::pin(self.log_in(connection, logins, limits.until)).await {
             return Ok((Response { id: 0, leader: None, body: Err(error) }, Bytes::new()));
         }
+
         connection.request_with_payload(body, payload, origin, limits.extended(begun.elapsed())).await
     }
 
@@ -106,15 +108,18 @@ impl Credentials {
         if !connection.is_confidential {
             return Err(unsent(RequestErrorKind::Denied, NOT_CONFIDENTIAL.to_owned()));
         }
+
         let begun = Instant::now();
         let locked = timeout_at(until, connection.last_denial.lock()).await;
         let mut last_denial = locked.map_err(|_| not_in_time(ConnectionError::Silent))?;
+
         if connection.logins.load(Ordering::Acquire) > logins {
             return Ok(());
         }
         if let Some((_, denial)) = last_denial.as_ref().filter(|(at, _)| *at > begun) {
             return Err(denial.clone());
         }
+
         let proven = self.prove(connection, until).await;
         match &proven {
             Ok(()) => _ = connection.logins.fetch_add(1, Ordering::AcqRel),
@@ -123,6 +128,7 @@ impl Credentials {
             }
             Err(_) => {}
         }
+
         proven
     }
 
@@ -136,6 +142,7 @@ impl Credentials {
                 verdict => return verdict,
             }
         }
+
         let password = password.expect("credentials have a password or a token, which stays without one");
         self.send(connection, AuthRequest::Password { user: self.user.clone(), password }, until).await
     }

@@ -130,6 +130,7 @@ impl InFlight {
         if state.closed.is_some() || is_full {
             return None;
         }
+
         let id = state.take_id();
         state.waiters.insert(id, waiter);
         Some(id)
@@ -238,6 +239,7 @@ impl InFlight {
     fn deliver_response(&self, response: Response, payload: Bytes) -> bool {
         let mut state = self.lock();
         let Entry::Occupied(entry) = state.waiters.entry(response.id) else { return response.id == PROBE_ID };
+
         // In the general form a response starts a watch, whereas in the first release's form it only ever ends one.
         if let Waiter::Watch(sender) = entry.get()
             && let Some(revision) = response.body.as_ref().ok().and_then(disguise::acknowledged_at)
@@ -245,14 +247,17 @@ impl InFlight {
             sender.try_send(WatchMessage::Started(revision), 0);
             return true;
         }
+
         let waiter = entry.remove();
         drop(state);
+
         match waiter {
             // The caller may have left just now.
             Waiter::Response(sender) => _ = sender.send((response, payload)),
             // A watch that ended without an error, or has no room for it, resumes elsewhere.
             Waiter::Watch(sender) => _ = response.body.map_err(|error| sender.try_send(WatchMessage::Ended(error), 0)),
         }
+
         true
     }
 
@@ -262,15 +267,18 @@ impl InFlight {
         if !self.lock().waiters.contains_key(&push.id) {
             return Ok(false);
         }
+
         let message = WatchMessage::read(push.body, &frame.payload);
         let is_too_slow = match self.lock().waiters.get(&push.id) {
             Some(Waiter::Watch(sender)) => !sender.try_send(message, frame.size_bytes()),
             Some(Waiter::Response(_)) | None => false,
         };
+
         if is_too_slow {
             tracing::debug!(id = push.id, "a watch is read too slowly; it will resume from the history");
             self.end_watch(push.id);
         }
+
         Ok(true)
     }
 
@@ -295,9 +303,11 @@ impl InFlight {
     pub(crate) fn begin_request(&self, body: RequestBody, payload: Bytes, timeout: Duration) -> Option<Awaited> {
         let (sender, response) = oneshot::channel();
         let id = self.enter(Waiter::Response(sender))?;
+
         if matches!(self.try_send(&request_frame(id, body, payload, timeout, None)), Ok(Some(_))) {
             return Some(response);
         }
+
         self.lock().waiters.remove(&id);
         None
     }

@@ -104,6 +104,7 @@ impl ServerConnections {
             slots.opening_for_requests = None;
             slots.requests = connection.cloned();
         };
+
         let opening = {
             let mut slots = self.slots();
             if let Some(connection) = slots.open() {
@@ -111,6 +112,7 @@ impl ServerConnections {
             }
             slots.opening_for_requests.get_or_insert_with(|| self.begin_opening(Purpose::Requests, keep)).clone()
         };
+
         opening.finish().await
     }
 
@@ -119,6 +121,7 @@ impl ServerConnections {
             slots.opening_for_watches = None;
             slots.watches = connection.map(Arc::downgrade).unwrap_or_default();
         };
+
         loop {
             let opening = {
                 let mut slots = self.slots();
@@ -127,10 +130,12 @@ impl ServerConnections {
                 }
                 slots.opening_for_watches.get_or_insert_with(|| self.begin_opening(Purpose::Watches, keep)).clone()
             };
+
             let PooledConnection { connection, greeting } = opening.finish().await?;
             if greeting.is_outside {
                 return Err(outside(self.dialer.address()));
             }
+
             match connection.subscribe() {
                 Some(subscription) => return Ok(subscription),
                 // Other watches have filled it.
@@ -145,18 +150,22 @@ impl ServerConnections {
         let opening = Opening { milestones: Arc::new(Milestones::new()), result };
         let milestones = Arc::clone(&opening.milestones);
         let (server, dialer, opener) = (Arc::downgrade(self), Arc::clone(&self.dialer), Arc::clone(&self.opener));
+
         tokio::spawn(async move {
             let opened = tokio::select! {
                 opened = opener.open(&dialer, purpose, &milestones) => opened,
                 () = report.closed() => return,
             };
+
             // A server without a cluster may soon be in another one: it gets a new handshake whenever it is needed.
             let to_keep = opened.as_ref().ok().filter(|(_, has_cluster)| *has_cluster);
             if let Some(server) = server.upgrade() {
                 keep(&mut server.slots(), to_keep.map(|(pooled, _)| &pooled.connection));
             }
+
             report.send_replace(Some(opened.map(|(pooled, _)| pooled)));
         });
+
         opening
     }
 }
@@ -191,10 +200,12 @@ impl Pool {
     pub(crate) async fn connection(&self, address: &str, patience: Duration) -> Result<PooledConnection, String> {
         let server = self.server(address)?;
         let mut connecting = std::pin::pin!(Arc::clone(&server).connection());
+
         let begun = Instant::now();
         if let Ok(connected) = timeout_at(begun + patience, &mut connecting).await {
             return connected;
         }
+
         let round_trip = server.slots().opening_for_requests.as_ref().map(|opening| opening.milestones.round_trip());
         let limit = patience + HANDSHAKE_ROUND_TRIPS * round_trip.unwrap_or_default();
         timeout_at(begun + limit, connecting).await.unwrap_or_else(|_| Err(self.why_unreachable(address, patience)))
@@ -249,6 +260,7 @@ impl Pool {
                 Ok((opened.connection, frames))
             }
         });
+
         Ok(self.run(race, address, until).await?.1)
     }
 
@@ -264,6 +276,7 @@ impl Pool {
             server.slots().openings().map(|opening| opening.milestones.began.elapsed()).max()
         };
         let waited = server.as_ref().and_then(age_of_opening).map_or(waited, |age| age.max(waited));
+
         let timeout = Duration::from_millis(u64::try_from(waited.as_millis()).unwrap_or(u64::MAX));
         let address = address.to_owned();
         if server.is_some_and(|server| !server.dialer.is_resolved()) {

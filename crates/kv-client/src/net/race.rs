@@ -45,11 +45,13 @@ impl<T> Race<T> {
                 place += 1;
                 continue;
             };
+
             let (address, _) = self.0.remove(place);
             if result.is_ok() || *address == *latest {
                 return Poll::Ready(result.map(|connected| (address, connected)));
             }
         }
+
         Poll::Pending
     }
 }

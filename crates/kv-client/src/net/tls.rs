@@ -23,6 +23,7 @@ impl Tls {
         if let Some((certificate, key)) = identity {
             files = files.with_identity(certificate, key);
         }
+
         let loaded = Certificates::load(&files, Purpose::Clients);
         loaded
             .map(|loaded| Self(Context::renewing(loaded)))

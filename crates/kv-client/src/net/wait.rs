@@ -77,12 +77,14 @@ impl Wait {
     pub(crate) fn is_over(&mut self, now: Instant, traffic: Traffic) -> bool {
         let moved_bytes = traffic.arrived.abs_diff(self.traffic.arrived) + (traffic.received - self.traffic.received);
         self.traffic = traffic;
+
         if moved_bytes > 0 {
             self.moved_at = now;
         }
         if moved_bytes > TRANSFER_BYTES {
             self.deadline = self.deadline.max(now + self.renewal);
         }
+
         now >= self.deadline || now >= self.moved_at + self.patience
     }
 }
