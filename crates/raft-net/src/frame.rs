@@ -209,11 +209,13 @@ impl Frame {
 /// whole receive buffer, and the buffer can then be reused for the next read.
 fn take_body(buffer: &mut BytesMut, size: usize) -> Bytes {
     const SMALL_BYTES: usize = 16 << 10;
+
     if size > SMALL_BYTES {
         let mut frame = buffer.split_to(size).freeze();
         frame.advance(PREFIX_BYTES);
         return frame;
     }
+
     let body = buffer.get(PREFIX_BYTES..size).map(Bytes::copy_from_slice).unwrap_or_default();
     buffer.advance(size);
     body

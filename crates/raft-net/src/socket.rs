@@ -63,6 +63,7 @@ pub fn listen_on_ipv6_only(port: u16) -> io::Result<std::net::TcpListener> {
     socket.set_only_v6(true)?;
     socket.set_reuse_address(true)?;
     socket.set_nonblocking(true)?;
+
     socket.bind(&SocketAddr::from((Ipv6Addr::UNSPECIFIED, port)).into())?;
     socket.listen(BACKLOG)?;
     Ok(socket.into())

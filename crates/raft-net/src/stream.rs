@@ -104,6 +104,7 @@ impl Stream {
                 return Err(io::ErrorKind::UnexpectedEof.into());
             }
         }
+
         Ok(&self.peeked)
     }
 
@@ -127,6 +128,7 @@ impl AsyncRead for Stream {
         if self.peeked.is_empty() {
             return Pin::new(&mut self.io).poll_read(cx, buffer);
         }
+
         let count = self.peeked.len().min(buffer.remaining());
         self.peeked.copy_to_slice(buffer.initialize_unfilled_to(count));
         buffer.advance(count);

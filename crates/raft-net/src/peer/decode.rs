@@ -118,16 +118,20 @@ pub fn decode(frame: &Frame) -> Result<Message, DecodeError> {
     if frame.group != 0 {
         return Err(DecodeError::UnknownGroup(frame.group));
     }
+
     let (WireMessage { term, body }, rest) = postcard::take_from_bytes(&frame.header)?;
     if !rest.is_empty() {
         return Err(DecodeError::TrailingHeaderBytes { size_bytes: rest.len() });
     }
+
     let term = check_term(term)?;
     let (body, used_bytes) = decode_body(term, body, &frame.payload)?;
+
     let size_bytes = frame.payload.len().saturating_sub(used_bytes);
     if size_bytes > 0 {
         return Err(DecodeError::TrailingBytes { size_bytes });
     }
+
     Ok(Message { term, body })
 }
 
@@ -185,6 +189,7 @@ fn decode_body(term: Term, body: WireBody, payload: &Bytes) -> Result<(Body, usi
             Body::ReadIndexReply { id: ReadId(id), incarnation: Incarnation(incarnation), index: check_index(index)? }
         }
     };
+
     Ok((body, 0))
 }
 
@@ -198,6 +203,7 @@ fn decode_entries(
     if prev.term > term {
         return Err(DecodeError::EntryBeyondTerm { entry_term: prev.term.0, term: term.0 });
     }
+
     let mut used_bytes = 0;
     let mut before = (prev, ClusterTime(0));
     let mut entries = Vec::with_capacity(wire_entries.len());
@@ -205,10 +211,12 @@ fn decode_entries(
         let position = LogPosition::new(check_term(entry_term)?, check_index(before.0.index.0 + 1)?);
         let now = (position, check_stamp(stamp_ns)?);
         check_order(term, before, now)?;
+
         let payload = decode_payload(wire_payload, payload, &mut used_bytes)?;
         entries.push(Entry { position, stamp: now.1, payload });
         before = now;
     }
+
     Ok((entries, used_bytes))
 }
 
@@ -268,6 +276,7 @@ fn decode_configuration(wire: impl IntoIterator<Item = (WireMember, WireRole)>) 
             return Err(DecodeError::MemberTwice(id));
         }
     }
+
     Ok(Configuration::new(members)?)
 }
 

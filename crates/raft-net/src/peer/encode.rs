@@ -82,12 +82,14 @@ fn encode_body(body: &Body) -> (WireBody, Bytes) {
             WireBody::ReadIndexReply { id: id.0, incarnation: incarnation.0, index: index.0 }
         }
     };
+
     (body, Bytes::new())
 }
 
 fn encode_entries(entries: &[Entry]) -> (Vec<WireEntry>, Bytes) {
     let mut wire_entries = Vec::with_capacity(entries.len());
     let mut only_command = None;
+
     let command_bytes = |entry: &Entry| match &entry.payload {
         Payload::Command(command) => command.len(),
         Payload::Noop | Payload::Configuration(_) => 0,
@@ -95,6 +97,7 @@ fn encode_entries(entries: &[Entry]) -> (Vec<WireEntry>, Bytes) {
     // A single command is not copied.
     let joined_bytes = if entries.len() == 1 { 0 } else { entries.iter().map(command_bytes).sum() };
     let mut payload = BytesMut::with_capacity(joined_bytes);
+
     for entry in entries {
         let wire_payload = match &entry.payload {
             Payload::Noop => WirePayload::Noop,
@@ -109,8 +112,10 @@ fn encode_entries(entries: &[Entry]) -> (Vec<WireEntry>, Bytes) {
             }
             Payload::Configuration(configuration) => encode_configuration(configuration),
         };
+
         wire_entries.push(WireEntry { term: entry.position.term.0, stamp_ns: entry.stamp.0, payload: wire_payload });
     }
+
     (wire_entries, only_command.unwrap_or_else(|| payload.freeze()))
 }
 
@@ -118,11 +123,13 @@ fn encode_configuration(configuration: &Configuration) -> WirePayload {
     let member = |id: NodeId, member: &Member| (id.as_u64(), member.disk.0, member.address.clone());
     let lease_ns = configuration.read_lease().map(|lease| u64::try_from(lease.as_nanos()).unwrap_or(u64::MAX));
     let level = configuration.feature_level();
+
     let is_plain = lease_ns.is_none() && level == 0;
     if is_plain && configuration.member_roles().all(|(_, _, role)| *role == MemberRole::Voter) {
         let members = configuration.members().map(|(id, it)| member(id, it));
         return WirePayload::Configuration(AtMost::new(members.collect()));
     }
+
     let with_roles = configuration.member_roles().map(|(id, it, role)| (member(id, it), encode_role(role)));
     let members = AtMost::new(with_roles.collect());
     match (level, lease_ns) {

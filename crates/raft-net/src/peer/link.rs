@@ -85,6 +85,7 @@ pub fn open_link_through(
         queue,
         reported: None,
     };
+
     tokio::spawn(link.run());
     sender
 }
@@ -121,6 +122,7 @@ impl From<ConnectError> for Down {
     fn from(error: ConnectError) -> Self {
         let is_gone = error.is_connection_refused();
         let is_starting = matches!(error, ConnectError::Refused { refusal: HandshakeRefusal::Starting, .. });
+
         let max_pause = if is_gone || is_starting {
             RESTART_PAUSE
         } else if matches!(error, ConnectError::Unreachable { .. }) {
@@ -129,6 +131,7 @@ impl From<ConnectError> for Down {
         } else {
             Duration::MAX
         };
+
         Self { is_gone, max_pause, reason: error.to_string() }
     }
 }
@@ -156,6 +159,7 @@ impl Link {
                 }
                 Err(down) => (down, None),
             };
+
             let pause = pauses.pause_after(lasted).min(down.max_pause);
             self.report(&down).await;
             tokio::select! {
@@ -185,6 +189,7 @@ impl Link {
             }
             place += 1;
         }
+
         Err(down.expect("there is an address, if only an empty one"))
     }
 
@@ -194,11 +199,13 @@ impl Link {
         let max_frame_bytes = self.config.max_frame_bytes;
         let dialled = dialer.open(self.encryption.as_deref(), &hello, &announcement, timeout, max_frame_bytes).await;
         let (connection, welcome, announced) = dialled?;
+
         let checked = (self.config.check)(&welcome).and_then(|()| (self.announcements.check)(&welcome, &announced));
         if let Err(why) = checked {
             dialer.avoid(&connection);
             return Err(format!("{}: {why}", dialer.address()).into());
         }
+
         self.queue.set_announced(announced);
         Ok((connection, welcome))
     }
@@ -207,8 +214,10 @@ impl Link {
     async fn serve(&mut self, connection: StreamConnection, welcome: Welcome) -> Ended {
         self.queue.connect(Recipient::from(&welcome));
         self.reported = None;
+
         let (peer, link) = (self.config.peer, self.config.link);
         self.emit(LinkEvent::Up { peer, link, welcome }).await;
+
         let ended = self.send_frames(connection).await;
         self.queue.disconnect();
         ended
@@ -231,6 +240,7 @@ impl Link {
         let socket = connection.get_ref().socket().clone();
         let (reader, mut writer) = connection.into_inner().split();
         let (silence_limit, written) = (self.silence_limit, Notify::new());
+
         tokio::select! {
             ended = self.write_frames(&mut writer, &written) => ended,
             reason = closed(reader) => Ended::Broken(reason),
@@ -249,12 +259,14 @@ impl Link {
                 Ok(false) => return Ended::Dropped,
                 Err(error) => return Ended::Broken(error.to_string()),
             }
+
             written.notify_one();
             match writer.write_out(&buffer, WRITE_TIMEOUT).await {
                 Ok(()) => {}
                 Err(error) if error.kind() == io::ErrorKind::TimedOut => return Ended::Broken(error.to_string()),
                 Err(error) => return Ended::Broken(format!("the connection broke: {error}")),
             }
+
             self.queue.release_taken();
             buffer.clear();
             if buffer.capacity() > 2 * MAX_WRITE_BYTES {

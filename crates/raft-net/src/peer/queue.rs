@@ -122,6 +122,7 @@ impl LinkSender {
         if connection == DOWN {
             return Err(SendError::NotConnected);
         }
+
         let size_bytes = frame.size_bytes();
         let queued_bytes = self.state.queued_bytes.fetch_add(size_bytes, Ordering::Relaxed);
         let queued = if queued_bytes > 0 && queued_bytes + size_bytes > MAX_QUEUED_BYTES {
@@ -132,6 +133,7 @@ impl LinkSender {
                 mpsc::error::TrySendError::Closed(_) => SendError::NotConnected,
             })
         };
+
         if queued.is_err() {
             self.state.queued_bytes.fetch_sub(size_bytes, Ordering::Relaxed);
         }
@@ -162,6 +164,7 @@ pub(super) fn queue() -> (LinkSender, LinkQueue) {
         connections: 0,
         reached: Recipient::default(),
     };
+
     (LinkSender { frames, state }, queue)
 }
 
@@ -212,8 +215,10 @@ impl LinkQueue {
             if connection == self.connections && recipient.is_none_or(|recipient| recipient == self.reached) {
                 frame.encode(buffer, max_frame_bytes)?;
             }
+
             next = if buffer.len() < MAX_WRITE_BYTES { self.frames.try_recv().ok() } else { None };
         }
+
         Ok(())
     }
 

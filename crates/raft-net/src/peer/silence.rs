@@ -32,6 +32,7 @@ async fn falls_silent(in_flight: impl Fn() -> Option<InFlight>, limit: Duration)
         // The pause comes first, so that a busy link does not ask the system after each write.
         sleep(limit / 8).await;
         let Some(latest) = in_flight() else { return false };
+
         moved.take_if(|moved| moved.acknowledged_bytes != latest.acknowledged_bytes);
         let silence = latest.at - moved.get_or_insert(latest).at;
         if silence >= limit + ROUND_TRIPS * latest.round_trip {

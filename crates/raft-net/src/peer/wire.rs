@@ -200,6 +200,7 @@ impl<'de, T: Deserialize<'de>, const LIMIT: usize> Visitor<'de> for AtMostVisito
                 has_more = true;
             }
         }
+
         Ok(AtMost { items, has_more })
     }
 }
