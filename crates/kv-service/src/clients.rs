@@ -64,6 +64,7 @@ impl Clients {
     ) -> ClientList {
         let foreign = self.foreign.iter().flat_map(|foreign| foreign.list());
         let mut foreign: BTreeMap<_, _> = foreign.filter_map(|info| Some((info.address.clone()?, info))).collect();
+
         let mut all = Vec::new();
         for (connection, caller, watches) in open {
             let info = self.info(connection, caller, watches, now);
@@ -79,6 +80,7 @@ impl Clients {
             }
         }
         all.extend(foreign.into_values());
+
         all.sort_by_key(|info| Reverse(info.requests));
         let count = all.len() as u64;
         all.truncate(MAX_LISTED);
@@ -95,6 +97,7 @@ impl Clients {
             watches: watches as u64,
             ..ClientInfo::default()
         };
+
         let Some(usage) = self.native.get(&connection) else { return silent };
         let Usage { first_request, last_request, requests, keys_visited, written_bytes } = *usage;
         let (age_ms, idle_ms) = (ms(now.since(first_request)), ms(now.since(last_request)));

@@ -12,12 +12,14 @@ use crate::errors::rejection;
 pub(crate) fn check_write(write: &AnyWrite, node: &mut Node<'_>) -> Result<(), RequestError> {
     let level = write.level();
     check_level(level.min(OPS_LEVEL), "operations and etcd clients", node)?;
+
     let is_special = matches!(write, AnyWrite::Model(Write::Import(_) | Write::Roster(_)));
     let features = if is_special {
         "imports, alarms and changes of members by the etcd API"
     } else {
         "transactions of this size or form"
     };
+
     check_level(level, features, node).map_err(|error| match write.pin() {
         // Its client has an older form of it, and sends that at once after this kind, as it does for a server that is older.
         Some(_) => RequestError { kind: RequestErrorKind::Invalid, ..error },
@@ -30,17 +32,21 @@ pub(crate) fn check_level(level: u32, features: &str, node: &mut Node<'_>) -> Re
     if node.machine().feature_level() >= level {
         return Ok(());
     }
+
     let is_lasting = |reason| matches!(reason, LevelBlockedReason::Unsupported | LevelBlockedReason::Held);
     let mut blocked = node.level_blocked();
     // A member that only blocks a higher level is not in the way.
     blocked.retain(|one| one.allows < level || !is_lasting(one.reason));
+
     let names: Vec<_> = blocked.iter().map(|one| format!("node {} ({})", one.by.as_u64(), one.reason.name())).collect();
     let names = if names.is_empty() { "the next comparison of states".to_owned() } else { names.join(", ") };
     let message = format!("{features} need feature level {level}, which waits for {names}; see `raftctl status`");
+
     // A node without a leader may be cut off or removed, and the others at the level by now: its client tries them.
     if node.leader().is_some() && blocked.iter().any(|one| is_lasting(one.reason)) {
         return Err(rejection(RequestErrorKind::NotReady, message));
     }
+
     // A new cluster need not wait for its first regular comparison. Clients retry after this kind.
     node.compare_states_soon();
     Err(rejection(RequestErrorKind::NoLeader, message))

@@ -247,6 +247,7 @@ impl Service<KvMachine> for ClientService {
             replies.closed.push((connection, format!("expected a request, received a frame of kind {:?}", frame.kind)));
             return;
         }
+
         let (Request { id, timeout_ms, body }, origin) = match postcard::take_from_bytes(&frame.header) {
             Ok(request) => request,
             Err(error) => {
@@ -254,14 +255,17 @@ impl Service<KvMachine> for ClientService {
                 return;
             }
         };
+
         let id = RequestId { connection, number: id };
         if body == disguise::PROBE {
             // It is not counted, so that an idle client shows as idle.
             return Context::new(now, node, replies).reply(id, Ok(ResponseBody::Unwatched));
         }
+
         let timeout = Duration::from_millis(timeout_ms.into()).min(MAX_TIMEOUT);
         let payload_bytes = frame.payload.len();
         let call = ApiCall::decode(body, frame.payload);
+
         // Only what travels as a write can be malformed.
         let receipt = Receipt { operation: call.as_ref().map_or(CallKind::Write, CallKind::of), at: now };
         let mut request = ClientRequest::new(receipt, id, timeout);
@@ -271,6 +275,7 @@ impl Service<KvMachine> for ClientService {
             now,
             if receipt.operation == CallKind::Write { payload_bytes } else { 0 },
         );
+
         let mut context = Context::new(now, node, replies);
         let callers = &mut self.users.callers;
         request.identity = callers.sender(connection, context.store().auth(), context.cluster_time());
@@ -278,16 +283,19 @@ impl Service<KvMachine> for ClientService {
         if !origin.is_empty() && callers.is_relayed(connection) {
             request.origin = postcard::from_bytes(origin).ok();
         }
+
         if let (Some(log), Ok(call)) = (self.audit_log, &call) {
             let address = request.origin.or_else(|| callers.address(connection));
             request.audit = Audit::of(log, callers.name(connection), address, call);
         }
+
         let audit = request.audit.clone();
         let handled = call.and_then(|call| self.handle_call(request, call, payload_bytes, &mut context));
         if let Err(error) = handled {
             audit.log(Err(&error));
             context.reply(id, Err(error));
         }
+
         context.record_response(receipt, &mut self.latencies);
     }
 
@@ -361,31 +369,37 @@ impl Service<KvMachine> for ClientService {
         for observer in &mut self.observers {
             observer.observe(now, node, memory::is_full(self.memory.as_ref(), node.machine().store()));
         }
+
         let mut context = Context::new(now, node, replies);
         self.watches.recheck(&mut self.users.callers, &mut context);
         self.watches.advance(&self.users.callers, &mut context);
         if !self.pins.enforce(now, self.watches.oldest_needed(), context.store()) {
             self.watches.give_up_before(context.store().oldest_revision());
         }
+
         self.own_state.observe(context.node);
         self.slow_log.end_iteration(now, context.node);
         self.slow_log.write(&self.users.callers);
+
         let mut has_requested = self.lease_reads.confirm(&mut self.latencies, &mut context);
         // A new context, which has no outcome of a watch.
         let mut context = Context::new(now, node, replies);
         has_requested |= self.users.advance(&mut self.latencies, &mut context);
         has_requested |= self.catch_up.advance(now, context.node);
         has_requested |= self.advance_transfers(&mut context);
+
         for connection in self.ended_relays.drain(..) {
             context.node.withdraw(ClientName { connection: connection.0, origin: 0 }, None);
             has_requested = true;
         }
+
         let (entries, has_ordered) = self.orders.advance(now, context.node);
         has_requested |= has_ordered;
         for entry in entries.into_iter().chain(self.users.due_initialization(&mut context)) {
             self.maintenance.propose(now, entry, context.node);
             has_requested = true;
         }
+
         self.maintenance.propose_due(now, &self.limits.policy, context.node) || has_requested
     }
 

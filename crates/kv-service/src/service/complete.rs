@@ -37,9 +37,11 @@ impl ClientService {
                 {
                     self.pins.release(pin);
                 }
+
                 if let Err(Refusal::Denied(denial)) = outcome {
                     return Err(users::refused(denial));
                 }
+
                 payload = results;
                 ResponseBody::Written(outcome)
             }
@@ -55,6 +57,7 @@ impl ClientService {
             Answer::State(copy) => return self.complete_copy(request, copy, context),
             Answer::Failed(failure) => return self.handle_failure(request, failure, context),
         };
+
         request.audit.log(Ok(&body));
         context.reply_with(id, Ok(body), payload);
         Ok(())
@@ -68,9 +71,11 @@ impl ClientService {
     ) -> Result<(), RequestError> {
         self.users.callers.check(&request, Right::Root, context.store().auth())?;
         let Some(request) = backup::skip_preface(request, &mut copy, context) else { return Ok(()) };
+
         self.backups += u64::from(matches!(copy, StateCopy::Piece { next: None, .. }));
         let payload = backup::payload(&request, &copy);
         let body = ResponseBody::Backup(cluster::backup(copy));
+
         request.audit.log(Ok(&body));
         self.transfers.handle_served(request.id, &body, &payload, context.now);
         context.reply_with(request.id, Ok(body), payload);
@@ -79,14 +84,17 @@ impl ClientService {
 
     fn complete_log(&mut self, request: ClientRequest, wanted: LogRequest, context: &mut Context<'_, '_>) {
         let reply = self.archivers.serve(wanted, context);
+
         // The later requests of a transfer would all get the same response before the disk has delivered.
         let can_wait = self.transfers.is_serving(request.id) && context.now < request.early_deadline;
         if reply.found == FoundLog::Pending && can_wait {
             return self.transfers.postpone(request, context.now);
         }
+
         let payload = reply.to_payload();
         self.last_effort += payload.len() / COPIED_BYTES_PER_EFFORT;
         let body = disguise::acknowledgement(context.store().revision());
+
         request.audit.log(Ok(&body));
         self.transfers.handle_served(request.id, &body, &payload, context.now);
         context.reply_with(request.id, Ok(body), payload);
@@ -145,8 +153,10 @@ impl ClientService {
     fn complete_read(&mut self, mut request: ClientRequest, context: &mut Context<'_, '_>) -> Result<(), RequestError> {
         let (id, auth) = (request.id, context.store().auth());
         let read = request.read.take().expect("only reads wait for this answer");
+
         request.identity = self.users.callers.identity(id.connection, auth).unwrap_or(request.identity);
         self.users.callers.check(&request, read.right(), auth)?;
+
         match read {
             PendingRead::Store(read) => {
                 if let Some(revision) = context.store().awaited_revision(&read) {
@@ -155,9 +165,11 @@ impl ClientService {
                     context.node.read_local(Waiting::Client(request), revision.0, deadline);
                     return Ok(());
                 }
+
                 let Self { pins, clients, slow_log, .. } = self;
                 let response = StoreReader { pins, clients, slow_log }.read(&request, &read, context);
                 self.last_effort = response.visited;
+
                 match &response.body {
                     Ok(body) => self.transfers.handle_served(id, body, &response.payload, context.now),
                     Err(_) => self.transfers.handle_failed(id),
@@ -186,6 +198,7 @@ impl ClientService {
             PendingRead::Watch => self.watches.start_pending(&request, &self.users.callers, context)?,
             PendingRead::Backup => backup::request_start(request, None, context),
         }
+
         Ok(())
     }
 }

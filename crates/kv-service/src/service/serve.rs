@@ -26,10 +26,12 @@ impl ClientService {
     ) -> Result<(), RequestError> {
         call.check_sizes(payload_bytes, &self.limits.sizes())?;
         let rights = self.users.admit(&request, &call, context)?;
+
         // A watch waits among the pending ones, where its client can end it.
         if rights == Rights::Current || matches!(call, ApiCall::Watch { .. }) {
             return self.serve(request, call, rights, context);
         }
+
         let deadline = request.early_deadline;
         request.read = Some(PendingRead::Rights(Box::new(call)));
         context.node.read(Waiting::Client(request), deadline);
@@ -46,6 +48,7 @@ impl ClientService {
     ) -> Result<(), RequestError> {
         let RequestState { id, deadline, early_deadline, .. } = *request;
         let now = context.now;
+
         match call {
             ApiCall::Write { envelope, encoded } => self.propose(request, &envelope, encoded, context)?,
             ApiCall::Read(read, consistency) => {
@@ -124,6 +127,7 @@ impl ClientService {
                 backup::request_part(request, part, context);
             }
         }
+
         Ok(())
     }
 
@@ -144,9 +148,11 @@ impl ClientService {
                 context.reply(id, Err(error));
             }
         }
+
         for id in self.transfers.take_declined() {
             context.reply(id, Ok(ResponseBody::Unwatched));
         }
+
         has_requested
     }
 

@@ -61,6 +61,7 @@ impl Callers {
         } else {
             (Proof::Transport { looked_up: 0 }, Identity::ANONYMOUS)
         };
+
         self.connections.insert(connection, Connection { caller, proof, identity, token: None });
     }
 
@@ -89,10 +90,12 @@ impl Callers {
         if auth.version() == 0 {
             return Identity::ANONYMOUS;
         }
+
         let Some(known) = self.connections.get_mut(&connection) else { return Identity::ANONYMOUS };
         if let Some(token) = &mut known.token {
             self.tokens.note_use(token, now);
         }
+
         known.identity(auth)
     }
 
@@ -143,6 +146,7 @@ impl Callers {
         {
             return Ok(());
         }
+
         let message = "passwords are rejected on a connection that is neither encrypted nor local; connect with TLS, \
                        or start the nodes with --allow-plaintext-passwords";
         Err(rejection(RequestErrorKind::Denied, message.to_owned()))

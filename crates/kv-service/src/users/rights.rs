@@ -92,11 +92,13 @@ impl Users {
             return Ok(Rights::Current);
         }
         self.check_initialized(context)?;
+
         let (node, auth) = (&*context.node, context.store().auth());
         let verdict = self.callers.check(request, call.right(), auth);
         let mut is_behind = || self.unapplied.exist(node);
         let is_named = || self.callers.name(request.id.connection).is_some();
         let is_follower = || node.leader() != Some(node.id());
+
         let is_in_doubt = match (&verdict, route) {
             (Ok(()), Route::Log) => false,
             (_, Route::Log | Route::Leader) if is_behind() => return Err(behind()),
@@ -110,6 +112,7 @@ impl Users {
             (Ok(()), Route::Snapshot) => is_behind() || is_restoring(node),
             (Ok(()), Route::Forwarded) => is_follower() || is_behind(),
         };
+
         if is_in_doubt { Ok(Rights::Unconfirmed) } else { verdict.map(|()| Rights::Current) }
     }
 
@@ -130,11 +133,13 @@ impl Users {
         if !context.store().is_auth_enabled() {
             return Ok(encoded);
         }
+
         let claimed = principal.as_bytes();
         if !claimed.is_empty() && self.callers.name(request.id.connection).map(str::as_bytes) != Some(claimed) {
             let message = "the principal of the request is not the user of its connection; leave it empty";
             return Err(rejection(RequestErrorKind::Denied, message.to_owned()));
         }
+
         Ok(request.identity.attribute(&encoded))
     }
 }
@@ -168,21 +173,25 @@ impl UnappliedChanges {
         let Some(log) = node.log().filter(|_| node.feature_level() >= AUTH_LEVEL) else {
             return false;
         };
+
         let applied = node.applied_index();
         if log.is_evicted(applied.next()) {
             // They cannot be examined before they are read back.
             return true;
         }
+
         if log.position(self.examined.index) != Some(self.examined) {
             // The log was truncated or compacted.
             *self = Self::default();
         }
+
         for entry in log.range(self.examined.index.max(applied).next(), log.last_index()) {
             if matches!(&entry.payload, Payload::Command(command) if LogEntry::may_change_users(command)) {
                 self.last_change = entry.position.index;
             }
         }
         self.examined = log.last_position();
+
         self.last_change > applied
     }
 }
