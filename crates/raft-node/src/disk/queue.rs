@@ -52,12 +52,14 @@ impl DiskQueue {
     ) -> Result<Vec<DiskCompletion>, WriteError> {
         let is_blocked = !self.waiting.is_empty();
         self.waiting.extend(jobs);
+
         let mut done = Vec::new();
         if is_blocked {
             self.compact(storage)?;
         } else {
             self.work(storage, &mut done)?;
         }
+
         self.note_space(storage, &mut done);
         Ok(done)
     }
@@ -69,10 +71,12 @@ impl DiskQueue {
     pub fn retry<D: Disk>(&mut self, storage: &mut Storage<D>) -> Result<Vec<DiskCompletion>, WriteError> {
         let mut done = Vec::new();
         self.work(storage, &mut done)?;
+
         if self.waiting.is_empty() {
             storage.mark_idle()?;
             storage.recreate_ballast()?;
         }
+
         self.note_space(storage, &mut done);
         Ok(done)
     }
@@ -145,6 +149,7 @@ impl DiskQueue {
                 },
             }
         }
+
         Ok(())
     }
 
@@ -161,6 +166,8 @@ impl DiskQueue {
             number = write.number;
             batch.push(write);
         }
+
+        // One sync serves the whole batch, and the number of its last write confirms the earlier ones too.
         let appended = storage.append(&batch);
         match appended {
             Ok(()) => done.push(DiskCompletion::Persisted(number)),
@@ -180,6 +187,7 @@ impl DiskQueue {
             }
             DiskJob::Write(_) | DiskJob::Formation(_) | DiskJob::RewriteLog { .. } | DiskJob::CheckSmallFiles => true,
         });
+
         through.map_or(Ok(()), |through| storage.compact(through))
     }
 

@@ -19,6 +19,7 @@ impl<M: StateMachine, W> Replica<M, W> {
                 Consequence::LeadershipChanged { before, after } => self.handle_leadership_changed(before, after),
             }
         }
+
         self.membership.answer_changes(&mut self.shared);
     }
 
@@ -95,12 +96,14 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     fn write(&mut self, term: Term, write: Write) {
         self.shared.counters.writes_issued += 1;
+
         // The storage looks up there which disk the vote is for.
         if write.hard_state.is_some()
             && let (Some(voted_disks), Some(disk)) = (&self.voted_disks, self.shared.raft().and_then(Raft::voted_disk))
         {
             voted_disks.note(term, disk);
         }
+
         self.shared.disk_jobs.push(DiskJob::Write(write));
     }
 

@@ -51,6 +51,7 @@ impl<W> ReadQueue<W> {
         {
             return Some(reader);
         }
+
         let reader = if self.budget > 0 || !self.has_answered_long { self.long.pop_front() } else { None };
         self.has_answered_long |= reader.is_some();
         reader

@@ -62,6 +62,7 @@ impl MetricsCollector {
             Some(size_bytes) => peer.totals.sent_bytes += size_bytes as u64,
             None => peer.totals.send_failures += 1,
         }
+
         if let PeerMessage::Raft(Message { term, body: Body::Heartbeat { round, .. } }) = *message {
             let heartbeat = Heartbeat { term, round, sent: now };
             let previous = peer.last_heartbeat.replace(heartbeat).filter(|previous| previous.term == term);
@@ -75,6 +76,7 @@ impl MetricsCollector {
         if let Some(peer) = self.peers.get_mut(&from) {
             peer.totals.received_bytes += size_bytes as u64;
         }
+
         let PeerMessage::Raft(Message { term, body }) = message else { return };
         if let Body::HeartbeatReply { round } = *body {
             // The response to a later heartbeat means that the timed one was lost.
@@ -102,6 +104,7 @@ impl MetricsCollector {
             self.leader_term = raft.term();
             self.totals.leader_changes += 1;
         }
+
         let Counters { writes_issued, writes_confirmed, .. } = *replica.counters();
         let unchanged = self.disk_progress.filter(|(confirmed, _)| *confirmed == writes_confirmed);
         self.disk_progress = (writes_confirmed < writes_issued).then(|| unchanged.unwrap_or((writes_confirmed, now)));
@@ -120,6 +123,7 @@ impl MetricsCollector {
         metrics.trouble = replica.trouble();
         metrics.commands_shed = replica.commands_shed();
         metrics.limits = replica.limits();
+
         if let Some(raft) = replica.raft() {
             let applied = replica.applied_index();
             metrics.lag_entries = self.lag_entries(raft.commit_index(), applied);
@@ -127,6 +131,7 @@ impl MetricsCollector {
                 raft.log().position(applied).is_some_and(|position| position.term == raft.term());
             metrics.peers = self.peer_metrics(raft, is_connected);
         }
+
         metrics
     }
 
@@ -141,6 +146,7 @@ impl MetricsCollector {
             lag_entries: matched.get(&id).map(|matched| raft.log().last_index().0.saturating_sub(matched.0)),
             ..self.peers.get(&id).map(|peer| peer.totals.clone()).unwrap_or_default()
         };
+
         raft.configuration().members().filter(|(id, _)| *id != raft.id()).map(|(id, _)| (id, of(id))).collect()
     }
 }

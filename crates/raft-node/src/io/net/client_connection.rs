@@ -42,21 +42,25 @@ pub(super) async fn serve(connection: StreamConnection, caller: Caller, context:
     if connection.get_ref().socket().allow_slow_reader().is_err() {
         return;
     }
+
     let limits = context.limits;
     let id = ConnectionId(context.slots.counts.clients_ever.fetch_add(1, Ordering::Relaxed) as u64);
     let max_requests = if caller.is_relayed { MAX_RELAYED_REQUESTS } else { limits.max_requests_in_flight };
     let permits = Semaphore::new(max_requests);
     let unread = Arc::new(Unread::new(limits, &context.slots.counts, &caller));
     let closing = CancellationToken::new();
+
     let (frames, queued) = mpsc::channel(2 * max_requests + MAX_WAITING_PUSHES);
     let handle = ClientHandle { frames, unread: Arc::clone(&unread), closing: closing.clone() };
     if context.clients.send(ClientReport::Opened { connection: id, handle, caller }).await.is_err() {
         return;
     }
+
     let (mut reader, writer) = Reader::split(connection, limits.max_client_frame_bytes, &context.logger);
     let mut write = pin!(write_replies(writer, queued, &unread, &permits, (id, context)));
     let read = read_requests(&mut reader, id, &permits, context);
     let left = ClientReport::Event(id, ClientEvent::Left);
+
     tokio::select! {
         () = read => {
             // The client may have closed only its half and still expect responses. The loop drops the handle after the
@@ -85,12 +89,14 @@ async fn next_reply(queued: &mut mpsc::Receiver<Frame>, buffer: &mut BytesMut) -
     if buffer.capacity() > 2 * WRITE_BYTES {
         *buffer = BytesMut::new();
     }
+
     if buffer.capacity() > KEPT_BYTES {
         match tokio::time::timeout(IDLE_AFTER, queued.recv()).await {
             Ok(frame) => return frame,
             Err(_) => *buffer = BytesMut::new(),
         }
     }
+
     queued.recv().await
 }
 
@@ -104,6 +110,7 @@ async fn write_replies(
 ) {
     let mut codec = FrameCodec::new(usize::MAX);
     let mut buffer = BytesMut::new();
+
     while let Some(frame) = next_reply(&mut queued, &mut buffer).await {
         let (mut next, mut count, mut size_bytes) = (Some(frame), 0, 0);
         let (mut pushed, mut pushed_bytes) = (0, 0);
@@ -113,11 +120,13 @@ async fn write_replies(
             pushed += usize::from(is_pushed);
             pushed_bytes += if is_pushed { frame.size_bytes() } else { 0 };
             count += usize::from(!is_pushed);
+
             if codec.encode(frame, &mut buffer).is_err() {
                 return;
             }
             next = if buffer.len() < WRITE_BYTES { queued.try_recv().ok() } else { None };
         }
+
         if let Err(error) = writer.write_out(&buffer, WRITE_TIMEOUT).await {
             if error.kind() == io::ErrorKind::TimedOut {
                 let text =
@@ -126,9 +135,11 @@ async fn write_replies(
             }
             return;
         }
+
         buffer.clear();
         unread.take(size_bytes - pushed_bytes);
         permits.add_permits(count);
+
         if pushed > 0 {
             let pushed = ClientReport::Event(id, ClientEvent::Pushed { frames: pushed, size_bytes: pushed_bytes });
             if context.clients.send(pushed).await.is_err() {

@@ -56,6 +56,7 @@ impl Reader {
                     return None;
                 }
             }
+
             self.buffer.reserve(READ_STEP_BYTES.min(self.buffer.capacity().max(4096)));
             let (is_incomplete, is_large) = (!self.buffer.is_empty(), self.buffer.capacity() > KEPT_BYTES);
             let read = self.half.read_buf(&mut self.buffer);
@@ -64,6 +65,7 @@ impl Reader {
                 (false, true) => timeout(IDLE_AFTER, read).await,
                 (false, false) => Ok(read.await),
             };
+
             match read {
                 Ok(Ok(0)) => return None,
                 Ok(Ok(_)) => {}

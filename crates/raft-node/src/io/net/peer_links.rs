@@ -47,12 +47,14 @@ impl PeerLinkRegistry {
             }
             Some(_) | None => {}
         }
+
         let replaced = CancellationToken::new();
         let open = OpenLink { incarnation: from.incarnation, replaced: replaced.clone() };
         let old = links.insert(key, open);
         if let Some(old) = old {
             old.replaced.cancel();
         }
+
         Ok(replaced)
     }
 

@@ -20,6 +20,7 @@ pub(crate) fn complete(mut network: Network) -> Result<Network, StartError> {
     if !encryption.accepts_peers() {
         return Err(StartError::CannotAcceptPeers);
     }
+
     network.router = Some(Arc::new(PeerRouter { encryption, encrypts_clients: network.encrypts_clients }));
     network.authenticates_peers = true;
     Ok(network)

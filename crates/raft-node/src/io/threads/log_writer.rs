@@ -70,12 +70,14 @@ where
 {
     let (jobs, waiting) = sync_channel(MAX_WAITING_JOBS);
     let (report, reports) = mpsc::channel(MAX_WAITING_REPORTS);
+
     let body = move || {
         if let Err(error) = work(&mut storage, &waiting, &report, &logger) {
             // The loop may have ended; then nothing more is acknowledged anyway.
             let _ = report.blocking_send(Err(error));
         }
     };
+
     let thread = std::thread::Builder::new().name("raft-disk".to_owned()).spawn(body)?;
     Ok(DiskThread { jobs, reports, thread })
 }

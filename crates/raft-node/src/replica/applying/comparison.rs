@@ -66,11 +66,13 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.shared.is_quarantined = true;
         self.shared.counters.quarantines += 1;
         self.shared.events.push(why);
+
         self.state_check.abandon_round();
         self.snapshots.abandon();
         self.requests.reads.fail_all(&mut self.shared, Failure::NoLeader);
         // The commands in the log are applied on other servers only.
         self.requests.commands.fail_log(&mut self.shared);
+
         self.shared.step(Input::StateLost { applied: needed });
     }
 }

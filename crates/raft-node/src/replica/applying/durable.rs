@@ -205,6 +205,7 @@ fn batch_of<'a>(
     let mut batch = Vec::new();
     let mut last = None;
     let mut size_bytes = 0;
+
     for Entry { position, stamp, payload } in entries.take(MAX_BATCH_ENTRIES) {
         last = Some(*position);
         match payload {
@@ -215,9 +216,11 @@ fn batch_of<'a>(
             Payload::Configuration(configuration) => level = configuration.feature_level(),
             Payload::Noop => {}
         }
+
         if size_bytes >= MAX_BATCH_BYTES {
             break;
         }
     }
+
     Some((batch, last?))
 }

@@ -31,16 +31,20 @@ impl<M: StateMachine, W> Replica<M, W> {
     pub(in crate::replica) fn apply_committed(&mut self) {
         let mut prefetched = self.shared.applied;
         let timer = self.stopwatch.map(|read| (read, read() + MAX_APPLY_TIME));
+
         while self.apply_budget > 0 && self.can_apply() {
             if self.shared.applied == prefetched {
                 prefetched = self.prefetch();
             }
+
             self.apply_next();
             self.send_state_hash();
+
             if timer.is_some_and(|(read, end)| read() >= end) {
                 self.apply_budget = 0;
             }
         }
+
         self.shared.record(Observation::Applied);
         if !self.is_restoring() && !self.is_lent() {
             self.requests.reads.answer_ready(&mut self.shared, self.machine.revision());
@@ -71,10 +75,12 @@ impl<M: StateMachine, W> Replica<M, W> {
         let (Some(raft), applied) = (self.shared.raft(), self.shared.applied) else { return self.shared.applied };
         let last = raft.commit_index().min(LogIndex(applied.0 + PREFETCHED_ENTRIES));
         let entries = self.evicted.to_apply(raft.log(), applied).take_while(|entry| entry.position.index <= last);
+
         self.machine.prefetch(entries.filter_map(|entry| match &entry.payload {
             Payload::Command(command) => Some(command),
             Payload::Noop | Payload::Configuration(_) => None,
         }));
+
         last
     }
 
@@ -149,11 +155,13 @@ impl<M: StateMachine, W> Replica<M, W> {
     pub fn use_lease(&mut self, now: Instant) -> Option<Term> {
         self.shared.now = now;
         self.renew_lease();
+
         if self.lease(now).is_some() {
             // Followers may have acknowledged entries to their clients that were committed in this iteration.
             self.apply_committed();
             self.settle();
         }
+
         let lease = self.lease(now).filter(|_| !self.shared.has_more_to_apply());
         self.shared.counters.lease_reads += u64::from(lease.is_some());
         lease

@@ -126,6 +126,7 @@ pub(super) trait Runner<M: StateMachine> {
         {
             parts.snapshots.submit(SnapshotJob::Discard(Box::new(old)));
         }
+
         parts.snapshots.submit(SnapshotJob::Restore { last });
     }
 

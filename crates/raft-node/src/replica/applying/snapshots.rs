@@ -86,6 +86,7 @@ impl<M: StateMachine, W> Replica<M, W> {
                 self.apply_committed();
             }
         }
+
         self.settle();
     }
 
@@ -94,6 +95,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     fn handle_unsound(&mut self, last: LogPosition, reason: String) {
         let is_latest = |raft: &Raft| raft.snapshot().is_some_and(|latest| latest.last == last);
         let can_be_replaced = |raft: &Raft| is_latest(raft) && raft.has_eligible_target();
+
         if !self.is_quarantined() && self.shared.raft().is_some_and(can_be_replaced) {
             self.quarantine(NodeEvent::Unsound { last, reason }, self.shared.applied);
         } else {
@@ -105,6 +107,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     fn send_chunk(&mut self, to: NodeId, message: Message) {
         let shared = &mut self.shared;
         let now = shared.now;
+
         let is_streamed = self.membership.link_version_of(shared, to) >= STREAMED_CHUNKS_VERSION;
         let is_current = shared.raft().is_some_and(|raft| raft.term() == message.term);
         if is_streamed
@@ -114,6 +117,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             let sent = offset..offset + data.len() as u64;
             shared.step_with(|raft, effects| raft.note_chunk_sent(now, to, last, sent, effects));
         }
+
         shared.counters.messages_sent += 1;
         shared.send(to, PeerMessage::Raft(message));
     }
@@ -142,14 +146,17 @@ impl<M: StateMachine, W> Replica<M, W> {
     pub(super) fn use_restored(&mut self, snapshot: &Snapshot) {
         let last = snapshot.last;
         self.machine.raise_feature_level(snapshot.configuration.feature_level());
+
         (self.shared.applied, self.shared.is_between_slices) = (last.index, false);
         self.shared.applied_stamp = snapshot.stamp;
         self.shared.applied_level = snapshot.configuration.feature_level();
+
         self.evicted.note_applied(last.index);
         self.log_copies.handle_restored();
         self.shared.clock.observe(snapshot.stamp);
         self.requests.commands.fail_through(&mut self.shared, last.index);
         self.snapshots.handle_restored(self.shared.now);
+
         if std::mem::take(&mut self.shared.is_quarantined) {
             self.shared.events.push(NodeEvent::Healed { last });
         }

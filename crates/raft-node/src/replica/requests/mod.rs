@@ -105,10 +105,12 @@ impl Requests {
         if self.transfers.end_wait(shared) && shared.leader().is_none() {
             self.commands.fail_log(shared);
         }
+
         let is_waiting = self.transfers.are_requests_waiting();
         if !is_waiting && !self.waits_for_level {
             self.commands.propose(shared, &mut self.forwards, refusal);
         }
+
         // During a transfer this server still leads and can serve reads.
         if !is_waiting || shared.is_transferring() {
             self.reads.request_index(shared);
@@ -132,6 +134,7 @@ impl Requests {
         if let Some(leader) = after.leader {
             self.transfers.handle_leadership(shared, Leadership { leader, term: after.term });
         }
+
         if before.leader != after.leader {
             // The old leader still reports the result of a leadership transfer.
             self.fail_forwarded_if(shared, |sent| sent.command.is_some() && Some(sent.leader) != after.leader);

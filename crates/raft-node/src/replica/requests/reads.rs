@@ -39,6 +39,7 @@ impl Reads {
         if self.waiting.is_empty() {
             return;
         }
+
         shared.counters.read_batches += 1;
         let waiting = std::mem::take(&mut self.waiting);
         if shared.formed.is_some() {
@@ -70,6 +71,7 @@ impl Reads {
             ReadFailure::NoLeader => Failure::NoLeader,
             ReadFailure::Overloaded => Failure::Overloaded,
         };
+
         reads.into_iter().for_each(|request| shared.fail(request, failure));
     }
 
@@ -89,6 +91,7 @@ impl Reads {
             reads.retain(|request| is_pending(*request));
             !reads.is_empty()
         };
+
         drop_from(&mut self.waiting);
         self.requested.retain(|_, reads| drop_from(reads));
         self.indexed.retain(|_, reads| drop_from(reads));

@@ -29,6 +29,7 @@ impl Transfers {
     /// Transfers this server's leadership to `to`, or to the most up-to-date follower.
     pub(super) fn start(&mut self, shared: &mut Shared, request: RequestId, to: Option<NodeId>) {
         let Some(Leadership { leader, term }) = shared.leadership() else { return };
+
         if to == Some(leader) {
             shared.answer(request, Answer::Transferred(Leadership { leader, term }));
         } else if shared.wants_transfer() {
@@ -80,6 +81,7 @@ impl Transfers {
             TransferFailure::NobodyHeard => Failure::NobodyToSucceed,
             TransferFailure::TimedOut { .. } => Failure::SuccessorNotElected,
         };
+
         self.started.drain(..).for_each(|started| shared.fail(started.request, failure));
     }
 

@@ -290,14 +290,17 @@ impl Shared {
         let Some(Formed { raft, .. }) = &mut self.formed else { return };
         let (before, was_transferring) = (LeadershipState::of(raft), raft.transfer_target().is_some());
         step(raft, &mut self.effects);
+
         if self.recorder.is_running() {
             let subject = Subject { now: self.now, raft: Some(raft), applied: self.applied };
             self.recorder.record(subject, Observation::Stepped(&self.effects));
         }
+
         let after = LeadershipState::of(raft);
         if !was_transferring && raft.transfer_target().is_some() {
             self.consequences.push_back(Consequence::TransferStarted);
         }
+
         let effects = self.effects.drain(..).map(|effect| Consequence::Effect { term: after.term, effect });
         self.consequences.extend(effects);
         if before != after {
@@ -314,6 +317,7 @@ impl Shared {
             }
             if let Effect::ProposalRefused { reason, .. } = effect { Some(Err(*reason)) } else { None }
         });
+
         outcome.unwrap_or(Err(ProposalRefusal::NotLeader { leader: None }))
     }
 
@@ -326,6 +330,7 @@ impl Shared {
             }
             if let Effect::ChangeRefused { reason, .. } = effect { Some(Err(*reason)) } else { None }
         });
+
         outcome.unwrap_or(Err(ChangeRefusal::NotLeader { leader: None }))
     }
 
@@ -355,6 +360,7 @@ impl Shared {
                 None => true,
             });
         });
+
         outcome
     }
 
