@@ -62,6 +62,7 @@ impl<'a> Fields<'a> {
                 return (value >> shift == bits).then_some(value);
             }
         }
+
         None
     }
 

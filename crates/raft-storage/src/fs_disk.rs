@@ -145,8 +145,10 @@ fn create_durably(directory: &Path) -> io::Result<()> {
     if directory.is_dir() {
         return Ok(());
     }
+
     let parent = directory.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
     create_durably_parent(parent)?;
+
     match DirBuilder::new().mode(0o700).create(directory) {
         Err(error) if error.kind() != io::ErrorKind::AlreadyExists || !directory.is_dir() => Err(error),
         Ok(()) | Err(_) => sync_directory(&File::open(parent)?),
@@ -211,6 +213,7 @@ impl Disk for FsDisk {
                 names.push(name);
             }
         }
+
         Ok(names)
     }
 
@@ -288,6 +291,7 @@ fn write_zeros(file: &File, size_bytes: u64) -> io::Result<()> {
         file.write_all_at(zeros.get(..step).unwrap_or_default(), at)?;
         at += step as u64;
     }
+
     Ok(())
 }
 

@@ -86,6 +86,7 @@ impl Slot {
         put_at(&mut bytes, 0, &MAGIC);
         let version = if self.feature_level == 0 { VERSION_AT_LEVEL_0 } else { VERSION };
         put_at(&mut bytes, 8, &version.to_le_bytes());
+
         put_at(&mut bytes, 12, &u32::from(vote.is_some()).to_le_bytes());
         put_at(&mut bytes, 16, &self.identity.encode());
         put_at(&mut bytes, 40, &self.sequence.to_le_bytes());
@@ -93,13 +94,16 @@ impl Slot {
         put_at(&mut bytes, 56, &vote.map_or(0, NodeId::as_u64).to_le_bytes());
         put_at(&mut bytes, 64, &self.incarnation.0.to_le_bytes());
         put_at(&mut bytes, 72, &self.last_segment.to_le_bytes());
+
         if let Some(floor) = self.hard_state.floor {
             put_at(&mut bytes, 80, &1_u64.to_le_bytes());
             put_at(&mut bytes, 88, &floor.term.0.to_le_bytes());
             put_at(&mut bytes, 96, &floor.index.0.to_le_bytes());
         }
+
         put_at(&mut bytes, 104, &self.voted_disk.map_or(0, |disk| disk.0).to_le_bytes());
         put_at(&mut bytes, LEVEL_AT, &self.feature_level.to_le_bytes());
+
         let crc = crc32c::crc32c(bytes.get(..CRC_AT).unwrap_or_default());
         put_at(&mut bytes, CRC_AT, &crc.to_le_bytes());
         bytes
@@ -111,15 +115,18 @@ impl Slot {
         if stated != computed.to_le_bytes() {
             return Err(BadSlot::Damaged(format!("its checksum is wrong, expected {computed:08x}")));
         }
+
         let mut fields = Fields::new(covered);
         if fields.take_array() != Some(MAGIC) {
             return Err(BadSlot::Damaged("it has no hard state".to_owned()));
         }
+
         let feature_level = match fields.take_u32() {
             Some(VERSION_AT_LEVEL_0) => Some(0),
             Some(VERSION) => Fields::new(covered.get(LEVEL_AT..).unwrap_or_default()).take_u32(),
             other => return Err(BadSlot::UnknownVersion(other.unwrap_or_default())),
         };
+
         let slot = feature_level.and_then(|feature_level| Self::take(&mut fields, feature_level));
         slot.ok_or_else(|| BadSlot::Damaged("its fields are invalid".to_owned()))
     }
@@ -128,14 +135,17 @@ impl Slot {
         let has_vote = fields.take_u32()?;
         let identity = Identity::take(fields)?;
         let sequence = fields.take_number()?;
+
         let term = Term(fields.take_number()?);
         let voted_for = match (has_vote, NodeId::new(fields.take_u64()?)) {
             (0, None) => None,
             (1, Some(vote)) => Some(vote),
             _ => return None,
         };
+
         let incarnation = Incarnation(fields.take_number()?);
         let last_segment = fields.take_number()?;
+
         let has_floor = fields.take_u64()?;
         let floor = LogPosition::new(Term(fields.take_u64()?), LogIndex(fields.take_u64()?));
         let floor = match has_floor {
@@ -143,6 +153,7 @@ impl Slot {
             1 => Some(floor),
             _ => return None,
         };
+
         let voted_disk = voted_for.and(Some(DiskId(fields.take_u128()?))).filter(|disk| disk.0 != 0);
         let hard_state = HardState { term, voted_for, floor };
         Some(Self { identity, sequence, hard_state, voted_disk, incarnation, last_segment, feature_level })
@@ -171,15 +182,18 @@ pub(crate) fn read_slots<D: Disk>(disk: &mut D) -> Result<Option<Slots>, OpenErr
     let path = disk.describe(FILE_NAME);
     let Some(file) = disk.open(FILE_NAME).map_err(cannot_open("open", path.clone()))? else { return Ok(None) };
     let size_bytes = file.len().map_err(cannot_open("read", path.clone()))?;
+
     let read_slot = |offset: u64| {
         let bad = |what: String| Ok(Err(Corruption { path: path.clone(), offset, what }));
         if size_bytes < offset + SECTOR {
             return bad("the file ends before it".to_owned());
         }
+
         let mut bytes = [0; SECTOR_BYTES];
         if let Err(error) = file.read_at(offset, &mut bytes).map_err(cannot_open("read", path.clone())) {
             return error.into_corruption().map(Err);
         }
+
         match Slot::decode(&bytes) {
             Ok(slot) => Ok(Ok(slot)),
             Err(BadSlot::UnknownVersion(found)) => {
@@ -188,6 +202,7 @@ pub(crate) fn read_slots<D: Disk>(disk: &mut D) -> Result<Option<Slots>, OpenErr
             Err(BadSlot::Damaged(what)) => bad(what),
         }
     };
+
     let [first, second] = SLOT_OFFSETS;
     Ok(Some([read_slot(first)?, read_slot(second)?]))
 }
@@ -249,10 +264,12 @@ impl<F: DiskFile> HardStateFile<F> {
     pub(crate) fn renew(&mut self) -> Result<(), WriteError> {
         self.file.forget_cached();
         let expected = self.durable.encode();
+
         let is_intact = |offset: u64| {
             let mut bytes = [0; SECTOR_BYTES];
             self.file.read_at(offset, &mut bytes).is_ok() && bytes == expected
         };
+
         if SLOT_OFFSETS.into_iter().all(is_intact) { Ok(()) } else { self.write_slots(self.durable) }
     }
 
@@ -280,10 +297,12 @@ impl<F: DiskFile> HardStateFile<F> {
     fn write_slots(&mut self, slot: Slot) -> Result<(), WriteError> {
         let mut block = [0; BLOCK_BYTES];
         put_at(&mut block, 0, &slot.encode());
+
         for offset in SLOT_OFFSETS {
             self.file.write_at(offset, &block).map_err(cannot_write("write", self.path.clone()))?;
         }
         self.file.sync_data().map_err(cannot_write("sync", self.path.clone()))?;
+
         self.durable = slot;
         Ok(())
     }

@@ -340,12 +340,14 @@ impl<D: Disk> Storage<D> {
             Payload::Noop | Payload::Command(_) => 0,
         });
         let mut level = levels.max().unwrap_or(0);
+
         if writes.iter().any(|write| write.restart_after.is_some()) {
             // The log continues after the latest snapshot, or after the one that was the latest when the write was
             // issued.
             let latest = Snapshots::new(&mut self.disk, self.identity).newest();
             level = level.max(level_of_snapshot(latest.map_err(unreadable)?.as_ref()));
         }
+
         self.hard_state.raise_feature_level(level)
     }
 
@@ -360,6 +362,7 @@ impl<D: Disk> Storage<D> {
             log.rewrite(context, base, entries)
         })?;
         self.expected = Expected::after(&self.disk, base.index);
+
         if self.hard_state.durable().hard_state.floor.is_some() {
             // Other servers may miss entries of an earlier log.
             return Ok(());

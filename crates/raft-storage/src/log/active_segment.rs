@@ -43,9 +43,11 @@ impl<F: DiskFile> ActiveSegment<F> {
         let file = disk.open(&name).map_err(cannot_open("open", path.clone()))?;
         let mut file = file.ok_or_else(|| corrupt(path.clone(), 0, "the segment is missing"))?;
         file.bypass_cache();
+
         // A reused file may be much longer. What lies beyond any torn batch is filled again when it is needed.
         let filled_to = last.header.unit.up(last.file_bytes).min(last.end + last.header.reach());
         let mut segment = Self { file, path, header: last.header, end: last.end, filled_to, buffer: Vec::new() };
+
         let batch_at = last.end - last.last_batch.len() as u64;
         segment.file.write_at(batch_at, &last.last_batch).map_err(cannot_write("write", segment.path.clone()))?;
         segment.write_filler(last.end, filled_to)?;
@@ -123,6 +125,7 @@ impl<F: DiskFile> ActiveSegment<F> {
             self.file.write_at(at, &self.buffer).map_err(cannot_make_room("write", self.path.clone()))?;
             at = step_end;
         }
+
         // A lack of space may show only now. Nothing depends on the filler yet.
         self.file.sync_data().map_err(cannot_make_room("sync", self.path.clone()))
     }
@@ -210,11 +213,14 @@ impl<F: DiskFile> NewSegment<F> {
     fn write_batch(&mut self) -> Result<(), WriteError> {
         let Self { segment, segment_bytes, end, batch } = self;
         segment.make_filled(segment.needed_for(batch), *segment_bytes)?;
+
         end.batch += 1;
         let (bytes, chain) = segment.seal(batch, end.batch, end.chain);
         end.chain = chain;
+
         segment.file.write_at(segment.end, bytes).map_err(cannot_make_room("write", segment.path.clone()))?;
         segment.end += bytes.len() as u64;
+
         batch.begin(end.last_index);
         Ok(())
     }
@@ -225,6 +231,7 @@ impl<F: DiskFile> NewSegment<F> {
             self.write_batch()?;
             self.segment.file.sync_data().map_err(cannot_make_room("sync", self.segment.path.clone()))?;
         }
+
         let number = self.segment.header.number;
         self.segment.path = put_in_place(disk, &temporary_name(number), number)?;
         Ok((self.segment, self.end))

@@ -118,6 +118,7 @@ impl BatchHeader {
         put_at(&mut bytes, 64, &self.records_bytes.to_le_bytes());
         put_at(&mut bytes, 68, &self.record_count.to_le_bytes());
         put_at(&mut bytes, 72, &self.chain.to_le_bytes());
+
         let crc = crc32c::crc32c(bytes.get(..BATCH_CRC_AT).unwrap_or_default());
         put_at(&mut bytes, BATCH_CRC_AT, &crc.to_le_bytes());
         (bytes, crc)
@@ -130,6 +131,7 @@ impl BatchHeader {
         if fields.take_u128()? != segment_id {
             return None;
         }
+
         let header = Self {
             segment_id,
             offset: fields.take_u64()?,
@@ -144,6 +146,7 @@ impl BatchHeader {
             record_count: fields.take_u32()?,
             chain: fields.take_u32()?,
         };
+
         let crc = crc32c::crc32c(sector.get(..BATCH_CRC_AT)?);
         (fields.take_u32()? == crc).then_some((header, crc))
     }
@@ -170,6 +173,7 @@ impl BatchHeader {
             KIND_CONFIGURATION => Payload::Configuration(take_configuration(&mut fields)?),
             _ => return None,
         };
+
         let stamp = ClusterTime(self.start.stamp.0.wrapping_add(record.since_first));
         let position = LogPosition::new(self.start.term, index);
         fields.is_empty().then_some(Entry { position, stamp, payload })
@@ -194,6 +198,7 @@ fn take_record<'a>(fields: &mut Fields<'a>) -> Option<Record<'a>> {
     let (kind, since_first) = (rest.take_u8()?, rest.take_varint()?);
     let payload_bytes = usize::try_from(rest.take_varint()?).ok()?;
     let payload = rest.take_bytes(payload_bytes)?;
+
     let covered = fields.take_bytes(fields.len() - rest.len())?;
     Some(Record { stated, covered, kind, since_first, payload })
 }
@@ -264,16 +269,19 @@ impl Iterator for Records<'_> {
         if left == 0 {
             return None;
         }
+
         let bad = |what, is_intact, entries| Some(Err(BadRecord { at, what, is_intact, entries }));
         let Some(record) = take_record(&mut self.rest) else {
             self.number = self.header.record_count;
             return bad("the batch is truncated within a record", false, left);
         };
+
         let computed = record_crc(self.chain, number, record.covered);
         (self.number, self.chain) = (number + 1, record.stated);
         if computed != record.stated {
             return bad("a record's checksum is wrong", false, 1);
         }
+
         let entry = self.header.entry(number, &record).map(Ok);
         entry.or_else(|| bad("a record is invalid", true, 1))
     }
@@ -351,9 +359,11 @@ impl BatchBuilder {
             let (position, limit_bytes) = (entry.position, MAX_ENTRY_BYTES);
             return Err(WriteError::EntryTooLarge { position, size_bytes: payload_bytes, limit_bytes });
         }
+
         if self.records.is_empty() {
             (self.start.term, self.start.stamp) = (entry.position.term, entry.stamp);
         }
+
         let kind = match &entry.payload {
             Payload::Noop => KIND_NOOP,
             Payload::Command(_) => KIND_COMMAND,
@@ -364,11 +374,13 @@ impl BatchBuilder {
         self.buffer.extend_from_slice(&[0, 0, 0, 0, kind]);
         put_varint(&mut self.buffer, entry.stamp.0.wrapping_sub(self.start.stamp.0));
         put_varint(&mut self.buffer, payload_bytes as u64);
+
         match &entry.payload {
             Payload::Noop => {}
             Payload::Command(command) => self.buffer.extend_from_slice(command),
             Payload::Configuration(configuration) => encode_configuration(configuration, &mut self.buffer),
         }
+
         Ok(())
     }
 
@@ -381,12 +393,14 @@ impl BatchBuilder {
         let header = BatchHeader { segment_id, offset, number, start: self.start, records_bytes, record_count, chain };
         let (bytes, mut running) = header.encode();
         put_at(&mut self.buffer, 0, &bytes);
+
         let ends = self.records.iter().skip(1).copied().chain([self.buffer.len()]);
         for (number, (&start, end)) in (0..).zip(self.records.iter().zip(ends)) {
             let covered = self.buffer.get(start + RECORD_CRC_BYTES..end).unwrap_or_default();
             running = record_crc(running, number, covered);
             put_at(&mut self.buffer, start, &running.to_le_bytes());
         }
+
         (&mut self.buffer, running)
     }
 }

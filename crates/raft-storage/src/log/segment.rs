@@ -159,12 +159,14 @@ impl SegmentHeader {
             (Unit::Block, true) => VERSION_IN_TAGGED_BLOCKS,
         };
         put_at(&mut bytes, 8, &version.to_le_bytes());
+
         put_at(&mut bytes, 12, &self.start.chain.to_le_bytes());
         put_at(&mut bytes, 16, &self.identity.encode());
         put_at(&mut bytes, 40, &self.segment_id.to_le_bytes());
         put_at(&mut bytes, 56, &self.number.to_le_bytes());
         put_at(&mut bytes, 64, &self.start.batch.to_le_bytes());
         put_at(&mut bytes, 72, &self.start.last_index.0.to_le_bytes());
+
         let crc = crc32c::crc32c(bytes.get(..CRC_AT).unwrap_or_default());
         put_at(&mut bytes, CRC_AT, &crc.to_le_bytes());
         bytes
@@ -176,10 +178,12 @@ impl SegmentHeader {
         if stated != crc32c::crc32c(covered).to_le_bytes() {
             return Err(corrupt(path, 0, "the segment header's checksum is wrong"));
         }
+
         let mut fields = Fields::new(covered);
         if fields.take_array() != Some(MAGIC) {
             return Err(corrupt(path, 0, "this is not a segment header"));
         }
+
         let (unit, has_tags) = match fields.take_u32() {
             Some(VERSION_IN_SECTORS) => (Unit::Sector, false),
             Some(VERSION_IN_BLOCKS) => (Unit::Block, false),
@@ -190,6 +194,7 @@ impl SegmentHeader {
                 return Err(OpenError::UnknownVersion { path, found, supported: VERSION_IN_TAGGED_BLOCKS });
             }
         };
+
         Self::take(&mut fields, unit, has_tags).ok_or_else(|| corrupt(path, 12, "the header's fields are invalid"))
     }
 
@@ -200,6 +205,7 @@ impl SegmentHeader {
         let number = fields.take_number()?;
         let batch = fields.take_number()?;
         let last_index = LogIndex(fields.take_number()?);
+
         Some(Self { identity, segment_id, unit, has_tags, number, start: LogEnd { batch, chain, last_index } })
     }
 }

@@ -158,15 +158,18 @@ impl<F: DiskFile> LogWriter<F> {
     ) -> Result<(), WriteError> {
         self.batch.begin(self.last_index);
         let mut gathered = 0;
+
         for change in writes.iter().flat_map(changes_of).skip(self.changes_done) {
             if !self.fits(&change) {
                 self.write_batch(context)?;
                 self.batch.begin(self.last_index);
                 self.changes_done += std::mem::take(&mut gathered);
             }
+
             self.push(&change)?;
             gathered += 1;
         }
+
         if self.batch.is_empty() { Ok(()) } else { self.write_batch(context) }
     }
 
@@ -194,6 +197,7 @@ impl<F: DiskFile> LogWriter<F> {
         let header = &self.segment.header;
         let in_segment = header.sectors().capacity(self.segment_bytes() - 2 * header.unit.bytes());
         let in_segment = usize::try_from(in_segment).unwrap_or(usize::MAX);
+
         match change {
             Change::Restart(_) | Change::Truncation(_) => self.batch.is_empty(),
             Change::Entry(entry) => self.batch.takes(entry, in_segment.min(MAX_BATCH_BYTES)),
@@ -219,6 +223,7 @@ impl<F: DiskFile> LogWriter<F> {
                 self.last_index = index;
             }
         }
+
         Ok(())
     }
 
@@ -245,16 +250,20 @@ impl<F: DiskFile> LogWriter<F> {
             self.end.last_index,
             "all of the log"
         );
+
         let number = self.segment.header.number + 2;
         let start = LogEnd { batch: self.end.batch, chain: self.end.chain, last_index: base.index };
         let header = self.new_header(&mut context, number, start);
         let (segment, end) = create_segment(context.disk, header, self.segment_bytes, entries)?;
+
         context.hard_state.note_segment(number)?;
         (self.segment, self.end) = (segment, end);
+
         let mut span = SegmentEntries::new(number);
         span.note(self.end.last_index);
         self.segments = VecDeque::from([span]);
         self.compacted = 0;
+
         // The damage may be in any file of the old log.
         self.spares.give_up();
         self.is_unmarked = !entries.is_empty();
@@ -316,27 +325,33 @@ impl<F: DiskFile> LogWriter<F> {
                 begun => begun?,
             }
         }
+
         self.segment.make_filled(self.segment.needed_for(&self.batch), self.segment_bytes())?;
         let at = self.segment.end;
         let number = self.end.batch + 1;
         let size_bytes = self.segment.header.space_for(self.batch.size_bytes() as u64);
         let (bytes, chain) = self.segment.seal(&mut self.batch, number, self.end.chain);
+
         let path = &self.segment.path;
         self.segment.file.write_at(at, bytes).map_err(cannot_write("write", path.clone()))?;
         self.segment.file.sync_data().map_err(cannot_write("sync", path.clone()))?;
+
         let segment = self.segment.header.number;
         if self.landmarks.len() == MAX_LANDMARKS {
             self.landmarks.pop_front();
         }
         self.landmarks.extend(bytes.first_chunk().map(|bytes| Landmark { segment, offset: at, bytes: *bytes }));
+
         self.segment.end = at + size_bytes;
         self.end = LogEnd { batch: number, chain, last_index: self.last_index };
+
         if self.batch.restarts() {
             self.segments.iter_mut().for_each(SegmentEntries::discard_entries);
         }
         if let Some(span) = self.segments.back_mut().filter(|_| self.batch.has_entries()) {
             span.note(self.last_index);
         }
+
         self.is_unmarked = !self.batch.is_empty();
         Ok(())
     }
