@@ -158,6 +158,7 @@ impl Sessions {
             if expires_after >= now {
                 return;
             }
+
             self.by_expiry.remove(&(expires_after, client));
             self.kept_bytes -= self.by_client.remove(&client).map_or(0, |session| session.kept_bytes);
         }
@@ -175,18 +176,22 @@ impl Sessions {
             // No leader can have given this time. It would keep its session for long, and never look old afterwards.
             return Err(Refusal::SessionExpired);
         }
+
         match self.by_client.get_mut(&header.client) {
             Some(session) if session.birth != header.birth => Err(Refusal::SessionExpired),
             Some(session) => {
                 session.claim(sender)?;
+
                 let (was, kept_bytes) = (session.expires_after(self.has_short_windows), session.kept_bytes);
                 session.extend(header, now);
                 self.kept_bytes -= kept_bytes - session.kept_bytes;
+
                 let expires_after = session.expires_after(self.has_short_windows);
                 if expires_after != was {
                     self.by_expiry.remove(&(was, header.client));
                     self.by_expiry.insert((expires_after, header.client));
                 }
+
                 session.admit(header, now, &self.limits, self.kept_bytes >= most_kept(reads))
             }
             None => self.admit_unknown(header, sender, now, reads),
@@ -206,12 +211,15 @@ impl Sessions {
             // The session may have existed, and this request may have been applied.
             return Err(Refusal::SessionExpired);
         }
+
         let mut session = Session::new(header, now);
         session.claim(sender)?;
         let admission = session.admit(header, now, &self.limits, self.kept_bytes >= most_kept(reads))?;
+
         if self.by_client.len() >= self.limits.sessions {
             return Err(Refusal::Overloaded { what: Limit::Sessions });
         }
+
         self.by_expiry.insert((session.expires_after(self.has_short_windows), header.client));
         self.by_client.insert(header.client, session);
         Ok(admission)
@@ -224,6 +232,7 @@ impl Sessions {
         let Err(place) = session.find(header.sequence) else {
             panic!("request {} of client {:?} was applied twice", header.sequence, header.client);
         };
+
         session.replies.insert(place, (header.sequence, CachedReply { reply: reply.clone(), size_bytes }));
         session.kept_bytes += size_bytes;
         self.kept_bytes += size_bytes;
@@ -246,6 +255,7 @@ impl Session {
             replies: VecDeque::new(),
             kept_bytes: 0,
         };
+
         session.extend(header, now);
         session
     }
@@ -295,6 +305,7 @@ impl Session {
         if !follows || sequence < self.lowest_unanswered || size_bytes != reply.size_bytes() {
             return false;
         }
+
         self.replies.push_back((sequence, CachedReply { reply, size_bytes }));
         self.kept_bytes += size_bytes;
         true
@@ -354,17 +365,22 @@ impl Session {
         if header.sequence < self.lowest_unanswered {
             return Err(Refusal::AlreadyAnswered { sequence: header.sequence });
         }
+
+        // A retry gets the reply of its first attempt, even after its deadline, so no write is applied twice.
         if let Some((_, kept)) = self.find(header.sequence).ok().and_then(|place| self.replies.get(place)) {
             return Ok(Admission::Repeated(kept.reply.clone()));
         }
+
         if header.deadline < now {
             return Err(Refusal::DeadlinePassed);
         }
+
         let is_full =
             self.replies.len() >= limits.kept_replies_per_session || self.kept_bytes >= limits.kept_bytes_per_session;
         if is_full || are_all_full {
             return Err(Refusal::Overloaded { what: Limit::KeptReplies });
         }
+
         Ok(Admission::Fresh)
     }
 }

@@ -39,6 +39,7 @@ impl Draft {
                 }
                 Piece::Edited(_) => (None, None),
             };
+
             let stored = stored.into_iter().flatten().map(|(key, present)| (key, Some(Found::Stored(present)), 1));
             stored.chain(edited)
         })
@@ -55,6 +56,7 @@ impl Draft {
             Some(Found::Stored(Present { value, .. })) => (value.create_revision, value.version + 1),
             None => (mod_revision, 1),
         };
+
         let written = KeyValue { key: key.clone(), value, create_revision, mod_revision, version, lease };
         let replaced = self.edits.set(key, place, Some(written));
         self.keep_if_read(replaced);
@@ -81,6 +83,7 @@ impl Draft {
         let mut growth: i64 = self.puts().map(|put| store.growth(&put.key, put.value.len())).sum();
         let deletions = self.edits.edits().filter(|edit| edit.written.is_none());
         let mut deleted = deletions.flat_map(|edit| store.within(&edit.keys));
+
         loop {
             let Err(refusal) = check_quota(store, growth) else { return Ok(()) };
             let (key, present) = deleted.next().ok_or(refusal)?;

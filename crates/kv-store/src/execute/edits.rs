@@ -27,6 +27,7 @@ impl Edits {
                 store.leases_mut().insert(id, *ttl_ns, now, true);
             }
         }
+
         Self { rest: draft.edits.into_edits().rev().collect(), runs: order_kept_by.map(|_| Vec::new()), order_kept_by }
     }
 
@@ -37,6 +38,7 @@ impl Edits {
             if keys_left == 0 {
                 return false;
             }
+
             let is_done = match written {
                 Some(KeyValue { key, value, lease, version, .. }) => {
                     store.put(key, value, *lease, *version == 1);
@@ -45,15 +47,19 @@ impl Edits {
                 }
                 None => store.remove_first(keys, keys_left) < keys_left,
             };
+
             let run = number(first)..number(store.open_changes());
             self.runs.iter_mut().filter(|_| !run.is_empty()).for_each(|runs| runs.push((*place, run.clone())));
             self.rest.pop_if(|_| is_done);
         }
+
         store.finish_revision();
+
         let order = self.runs.take().map(in_order_written).filter(|order| order.len() > 1);
         if let Some((order, kept_by)) = order.zip(self.order_kept_by) {
             store.note_order(order, kept_by);
         }
+
         true
     }
 }
@@ -65,6 +71,7 @@ fn number(place: usize) -> u32 {
 /// Neighbouring runs are joined, so the result does not depend on where slices ended. Key order is a single run.
 fn in_order_written(mut runs: Vec<(usize, Range<u32>)>) -> Vec<Range<u32>> {
     runs.sort_by_key(|(place, _)| *place);
+
     let mut order: Vec<Range<u32>> = Vec::new();
     for (_, run) in runs {
         match order.last_mut() {
@@ -72,5 +79,6 @@ fn in_order_written(mut runs: Vec<(usize, Range<u32>)>) -> Vec<Range<u32>> {
             Some(_) | None => order.push(run),
         }
     }
+
     order
 }

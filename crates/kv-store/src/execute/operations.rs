@@ -49,6 +49,7 @@ impl Rules {
             (Origin::Model, ANY_SIZE_LEVEL..) => Some(KeptBy::Process),
             (Origin::Model | Origin::Command, _) => None,
         };
+
         Self { origin, is_whole: level >= ANY_SIZE_LEVEL, defers_reads: false, order_kept_by, budget }
     }
 }
@@ -80,6 +81,7 @@ impl Evaluation {
             slice.visit(1 + self.rules.budget.visited - visited);
             self.results.extend(result?);
         }
+
         self.unreadable_past.take_if(|_| self.rest.is_empty()).map_or(Ok(self.rest.is_empty()), Err)
     }
 
@@ -139,6 +141,7 @@ impl Evaluation {
     fn put(&mut self, store: &Store, Put { key, value, lease }: Put, now: Stamp) -> Result<(), Refusal> {
         let old = || self.draft.key_value(store, &key).ok_or(Refusal::NoSuchKey);
         let value = value.map_or_else(|| old().map(|old| old.value), Ok)?;
+
         let lease = match lease {
             PutLease::None => None,
             PutLease::Keep => old()?.lease,
@@ -156,6 +159,7 @@ impl Evaluation {
                 Some(id)
             }
         };
+
         self.draft.put(store, self.results.len(), key, value, lease);
         Ok(())
     }
@@ -170,6 +174,7 @@ impl Evaluation {
             }
         };
         let count: usize = self.draft.edits.pieces(keys).map(existing).sum();
+
         self.draft.delete(self.results.len(), keys);
         OpResult::Deleted { keys: count as u64, more: false }
     }
@@ -178,6 +183,7 @@ impl Evaluation {
     fn delete_within_budget(&mut self, store: &Store, keys: &Keys) -> OpResult {
         let (mut deleted, mut more, budget) = (Vec::new(), false, &mut self.rules.budget);
         let is_single = matches!(keys, Keys::Key(_));
+
         for (key, found, cost) in self.draft.visit(store, keys) {
             more = !is_single && (!budget.visit(cost) || (found.is_some() && !budget.take(1, 0)));
             if more {
@@ -185,6 +191,7 @@ impl Evaluation {
             }
             deleted.extend(found.map(|_| Keys::Key(Bytes::copy_from_slice(key))));
         }
+
         deleted.iter().for_each(|key| self.draft.delete(self.results.len(), key));
         OpResult::Deleted { keys: deleted.len() as u64, more }
     }

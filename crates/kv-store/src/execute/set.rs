@@ -35,10 +35,12 @@ pub(crate) fn set_leased(
         return Ok(false);
     }
     check_room(store, key, value)?;
+
     let lease = match choice {
         LeaseChoice::Granted(id) => id,
         LeaseChoice::Own { ttl_ms } => grant_lease(store, ttl_ms, now, true)?,
     };
+
     store.put(key, value, Some(lease), false);
     store.finish_revision();
     Ok(true)

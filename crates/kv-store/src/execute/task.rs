@@ -80,6 +80,7 @@ impl Task {
                 let mut slice = Budget::of_slice(store.keys_left());
                 let has_run = evaluation.advance(store, now, &mut slice);
                 store.charge(slice.visited);
+
                 if has_run? {
                     return Self(decide(*evaluation, store, now)?).advance(store, now);
                 }
@@ -105,6 +106,7 @@ impl Task {
                 Stage::Compacting { from, to }
             }
         };
+
         Ok(Begun::Task(Self(unfinished)))
     }
 }
@@ -128,6 +130,7 @@ fn decide(evaluation: Evaluation, store: &mut Store, now: Stamp) -> Result<Stage
             Written::Ran { succeeded, results: check_results(payload)? }
         }
     };
+
     draft.check_room(store)?;
     Ok(Stage::Editing(Edits::begin(store, draft, rules.order_kept_by, now), written))
 }

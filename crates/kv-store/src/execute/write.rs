@@ -13,6 +13,7 @@ use crate::store::Store;
 /// Begins a write at cluster time `now` and this feature level, or refuses it and changes no key.
 pub(crate) fn write(store: &mut Store, write: Write, now: Stamp, level: u32) -> Result<Begun<Written>, Refusal> {
     store.begin_ops();
+
     let (op, defers_reads) = match write {
         Write::Op(op) => (op, false),
         Write::Outlined(op, _) => (op, true),
@@ -21,6 +22,7 @@ pub(crate) fn write(store: &mut Store, write: Write, now: Stamp, level: u32) -> 
         Write::Import(part) => return import(store, &part, now).map(|()| Begun::Done(Written::Stored(true))),
         Write::Roster(change) => return Ok(Begun::Done(Written::Stored(store.roster_mut().change(*change)))),
     };
+
     op.validate_at(level)?;
     Ok(Begun::Task(Task::run(op, Rules { defers_reads, ..Rules::of(Origin::Model, level) })))
 }
@@ -31,12 +33,15 @@ pub(crate) fn revoke_lease(store: &mut Store, id: LeaseId, level: u32) -> Result
     if level >= ANY_SIZE_LEVEL {
         return Ok(Begun::Task(Task::end(Endings::new(vec![id], LeaseEnd::Revoked))));
     }
+
     let keys: Vec<_> = lease.keys.iter().take(MAX_KEYS_PER_COMMAND).cloned().collect();
     let more = lease.keys.len() > keys.len();
+
     remove_batch(store, &keys, LeaseEnd::Revoked);
     if !more {
         store.leases_mut().remove(id);
     }
+
     Ok(Begun::Done(Written::Ended { keys: keys.len() as u64, more }))
 }
 
@@ -46,9 +51,11 @@ fn grant(store: &mut Store, id: Option<LeaseId>, ttl_ms: u64, now: Stamp) -> Res
     if let Some(id) = id.filter(|id| store.leases().get(*id).is_some()) {
         return Err(Refusal::LeaseExists { id });
     }
+
     let mut drawn = 0;
     let unused = store.leases().draw_id(&mut drawn);
     let id = id.unwrap_or(unused);
+
     store.leases_mut().skip(drawn);
     store.leases_mut().insert(id, ttl_ns, now, false);
     Ok(Written::Granted { id, ttl_ms })
@@ -61,9 +68,11 @@ fn compact(store: &mut Store, revision: Revision, level: u32) -> Result<Begun<Wr
         return Err(Refusal::Compacted { oldest });
     }
     check_revision(store, revision.max(oldest))?;
+
     if level >= ANY_SIZE_LEVEL {
         return Ok(Begun::Task(Task::compact(store, revision)));
     }
+
     store.compact(revision, u64::MAX);
     Ok(Begun::Done(Written::Compacted { revisions: store.oldest().0 - oldest.0, more: store.oldest() < revision }))
 }

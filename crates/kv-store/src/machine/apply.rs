@@ -81,7 +81,9 @@ impl KvStore {
             }
             None => (self.store.revision(), self.begin_entry(index, stamp, envelope)),
         };
+
         self.store.sweep(SWEPT_KEYS_PER_COMMAND + self.store.touched_keys());
+
         match step {
             Step::Done(reply) => {
                 if self.store.revision() > before {
@@ -125,6 +127,7 @@ impl KvStore {
         if only_key(envelope).is_some() {
             return 1;
         }
+
         match LogEntry::decode(envelope) {
             Ok(LogEntry::Write { envelope, .. }) => match envelope.write {
                 AnyWrite::Model(write) => write.expected_keys(&self.store),
@@ -198,6 +201,7 @@ impl KvStore {
                 Err(refusal) => Err(refusal),
             },
         };
+
         self.reply(session.as_ref(), done)
     }
 
@@ -208,6 +212,7 @@ impl KvStore {
             Ok(Begun::Done(written)) => Ok(written),
             Err(refusal) => Err(refusal),
         };
+
         match recipient {
             Recipient::Leader => Step::Done(Reply::done(self.revision())),
             Recipient::Client { session, command } => {
@@ -221,10 +226,12 @@ impl KvStore {
         if matches!(done, Err(Refusal::NoSpace { .. })) {
             self.store.note_full();
         }
+
         let reply = Reply::of(done, self.store.revision());
         if let Some(session) = session {
             self.sessions.keep(session, &reply);
         }
+
         Step::Done(reply)
     }
 
@@ -237,7 +244,9 @@ impl KvStore {
         if let Admission::Repeated(kept) = self.admit(identity, session, false)? {
             return Ok(kept);
         }
+
         self.auth.check(identity, Right::to_change(change)).map_err(Refusal::Denied)?;
+
         let reply = self.change_users(change.clone());
         self.sessions.keep(session, &reply);
         Ok(reply)

@@ -115,9 +115,11 @@ impl KvStore {
         if self.store.quota_bytes() != policy.quota_bytes {
             return Some(ClusterCommand::SetQuota { quota_bytes: policy.quota_bytes });
         }
+
         if self.store.leases().first_end().is_some_and(|(ends, _)| ends <= now) {
             return Some(ClusterCommand::Expire);
         }
+
         self.compaction_within(now, policy, age_ns)
     }
 

@@ -87,6 +87,7 @@ impl LogEntry {
             },
             ref envelope => (None, envelope),
         };
+
         Ok(Self::Write { sender, envelope: AnyEnvelope::decode(bytes, envelope)? })
     }
 

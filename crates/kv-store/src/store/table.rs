@@ -50,9 +50,11 @@ impl KeyTable {
             let since = version.became.map_or(version.mod_revision, |value| value.create_revision.max(last_import));
             Entry { row, exists: version.became.is_some(), since }
         });
+
         let (index, mut hints) = (Index::from_sorted(&rows, entries), Hints::for_rows(rows.len()));
         // Each hint is a cache miss. In a loop of their own the processor waits for many of them together.
         prints.into_iter().zip(0..u32::MAX).for_each(|(print, row)| hints.leave(print, row));
+
         Self { rows, index, hints, block_bytes, buffer: Vec::new() }
     }
 
@@ -88,6 +90,7 @@ impl KeyTable {
         let mut prints = Vec::with_capacity(USUAL_PREFETCH);
         prints.extend(keys.map(KeyPrint::of));
         prints.iter().for_each(|print| self.hints.prefetch(*print));
+
         let mut blocks = Vec::with_capacity(prints.len());
         let rows = prints.iter().map(|print| self.hints.rows(*print).next()).collect::<Vec<_>>().into_iter().flatten();
         blocks.extend(rows.filter_map(|row| self.rows.get(row as usize)).map(Block::as_ref));
@@ -101,9 +104,11 @@ impl KeyTable {
         let (row, block) = (self.next_row(), record.to_block(&mut self.buffer));
         self.block_bytes += block.as_ref().size_bytes();
         self.rows.push(block);
+
         self.index.insert(&self.rows, Entry { row, exists: true, since: record.version.mod_revision });
         self.hints.grow_for(self.rows.len());
         self.leave_hint(row);
+
         row
     }
 
@@ -124,14 +129,17 @@ impl KeyTable {
     pub(super) fn remove(&mut self, row: u32) {
         let (rows, last) = (&self.rows, self.next_row() - 1);
         let key_of = |row: u32| rows.get(row as usize).expect("the row was found").key();
+
         self.index.remove(rows, key_of(row));
         if row != last {
             self.index.update(rows, key_of(last), |entry| Entry { row, ..entry });
         }
+
         self.block_bytes -= self.rows.swap_remove(row as usize).as_ref().size_bytes();
         if row != last {
             self.leave_hint(row);
         }
+
         if self.rows.capacity() > LEAST_ROOM && self.rows.len() < self.rows.capacity() / 4 {
             self.rows.shrink_to(self.rows.capacity() / 2);
             self.hints.shrink_for(self.rows.capacity());
@@ -168,6 +176,7 @@ pub(super) fn overwrite(block: &mut Block, record: Record<'_>, buffer: &mut Vec<
         }
         return;
     }
+
     match std::mem::replace(block, record.to_block(buffer)) {
         Block::Small(old) => keep(Replaced::Small(&old)),
         Block::Large(old) => keep(Replaced::Large(old)),

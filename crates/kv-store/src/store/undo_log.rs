@@ -137,10 +137,12 @@ impl UndoLog {
             Replaced::Small(bytes) => (bytes.len(), bytes.len()),
             Replaced::Large(large) => (0, BlockRef::Large(large).size_bytes()),
         };
+
         self.chunk_with_room(chunk_bytes).push(replaced, deletes);
         if self.kept.end.is_multiple_of(STRIDE) {
             self.strides.push_back(self.swept_chunks + self.chunks.len() - 1);
         }
+
         self.kept.end += 1;
         self.open_cost += cost;
         self.size_bytes += size_of::<Change>() + size_bytes;
@@ -167,6 +169,7 @@ impl UndoLog {
             let bytes = Vec::with_capacity(room_bytes);
             self.chunks.push_back(Chunk { start: self.kept.end, changes, bytes, room_bytes, large: Vec::new() });
         }
+
         self.chunks.back_mut().expect("one was added if there was none")
     }
 
@@ -189,6 +192,7 @@ impl UndoLog {
         if !self.kept.contains(&position) {
             return None;
         }
+
         let stride = usize::try_from(position / STRIDE - self.kept.start / STRIDE).ok()?;
         let first = self.strides.get(stride)?.saturating_sub(self.swept_chunks);
         let chunk = (first..).map_while(|place| self.chunks.get(place)).find(|chunk| position < chunk.end())?;
@@ -244,19 +248,23 @@ impl UndoLog {
         if let Change::Small { deletes: true, .. } | Change::Large { deletes: true, .. } = change {
             on_deletion(block.key(), self.kept.start);
         }
+
         self.size_bytes -= size_of::<Change>() + block.size_bytes();
         if let Change::Large { number, .. } = change {
             chunk.large.get_mut(number as usize).and_then(Option::take);
         }
+
         self.kept.start += 1;
         if self.kept.start == chunk.end() {
             self.chunks.pop_front();
             self.swept_chunks += 1;
         }
+
         if self.kept.start.is_multiple_of(STRIDE) {
             self.strides.pop_front();
             give_back_room(&mut self.strides);
         }
+
         if self.revisions.pop_front_if(|first| first.end == self.kept.start).is_some() {
             (self.first_revision, self.first_start) = (self.first_revision.next(), self.kept.start);
             give_back_room(&mut self.revisions);

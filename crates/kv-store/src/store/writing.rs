@@ -21,6 +21,7 @@ impl Store {
         if self.log.open().is_empty() {
             return false;
         }
+
         self.revision = self.revision.next();
         self.log.finish_revision();
         self.recent_hashes.push(self.hash);
@@ -32,6 +33,7 @@ impl Store {
     pub(crate) fn put(&mut self, key: &[u8], bytes: &[u8], lease: Option<LeaseId>, recreated: bool) {
         let (bytes, create_revision) = (ValueBytes::Plain(bytes), self.revision.next());
         let value = Value { bytes, create_revision, version: 1, lease, origin: Revision(0) };
+
         match self.table.find_to_write(key) {
             Some(row) => self.replace(row, key, |old| match old.filter(|_| !recreated) {
                 Some(old) => Some(Value { create_revision: old.create_revision, version: old.version + 1, ..value }),
@@ -67,10 +69,13 @@ impl Store {
     fn create(&mut self, key: &[u8], value: Value<'_>) {
         let version = Version { mod_revision: self.revision.next(), became: Some(value) };
         let record = Record::unlinked(key, version);
+
         let cost = self.count_change(key, 0);
         log_creation(&mut self.log, key, cost);
+
         let row = self.table.insert(record);
         self.hash = self.hash.plus(self.table.row(row).as_ref().hash(&record));
+
         self.live_bytes += live_bytes(key, value.bytes.len());
         self.leases.move_key(key, None, value.lease);
         self.has_had_long_keys |= key.len() > MAX_KEY_BYTES;

@@ -11,6 +11,7 @@ use crate::store::Store;
 /// Applies a command as one revision at cluster time `now` and this feature level, or begins to. A refusal changes nothing.
 pub(crate) fn dispatch(store: &mut Store, command: &Command, now: Stamp, level: u32) -> Result<Begun<Effect>, Refusal> {
     check_limits(command)?;
+
     let run = |op| Ok(Begun::Task(Task::run(op, Rules::of(Origin::Command, level))));
     Ok(Begun::Done(match *command {
         Command::Set { ref key, ref value, if_absent } => {
@@ -57,6 +58,7 @@ impl Effect {
             Written::Ended { keys, more } => Self::Revoked { keys, more },
             Written::Compacted { revisions, more } => Self::Deleted { keys: revisions, more },
         };
+
         (effect, Bytes::new())
     }
 }
