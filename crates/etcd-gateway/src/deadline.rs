@@ -2,16 +2,14 @@
 
 use std::time::Duration;
 
-use hyper::http::request::Parts;
-
-use crate::gateway::header;
+use hyper::header::HeaderValue;
 
 /// Clients expect their own error at their deadline, so the gateway gives up a little later.
 const GRACE: Duration = Duration::from_millis(100);
 
-/// How long the node may take for a call; without limit if its client names none.
-pub(crate) fn timeout_of(request: &Parts) -> Duration {
-    let named = header(request, "grpc-timeout").and_then(|value| parse(value.to_str().ok()?));
+/// How long the node may take for a call with this `grpc-timeout`; without limit if its client names none.
+pub(crate) fn timeout_of(header: Option<&HeaderValue>) -> Duration {
+    let named = header.and_then(|value| parse(value.to_str().ok()?));
     named.map_or(Duration::MAX, |timeout| timeout + GRACE)
 }
 

@@ -177,7 +177,7 @@ impl Gateway {
                 identity(request, &origin.caller, &self.node)?
             },
             view: self.node.view().await?,
-            timeout: crate::deadline::timeout_of(request),
+            timeout: crate::deadline::timeout_of(header(request, "grpc-timeout")),
             node: Arc::clone(&self.node),
             origin: Arc::clone(origin),
             account: Arc::clone(account),
@@ -264,7 +264,7 @@ fn method_of(request: &Parts) -> Result<Method, Status> {
 }
 
 /// A call has a handful of headers. Comparing their names is quicker than parsing and hashing the wanted one.
-pub(crate) fn header<'a>(request: &'a Parts, wanted: &str) -> Option<&'a HeaderValue> {
+fn header<'a>(request: &'a Parts, wanted: &str) -> Option<&'a HeaderValue> {
     request.headers.iter().find_map(|(name, value)| (name.as_str() == wanted).then_some(value))
 }
 
