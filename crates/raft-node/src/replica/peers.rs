@@ -140,7 +140,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             PeerMessage::Introduction { address, is_newcomer } => {
                 self.membership.handle_introduction(shared, from, address, is_newcomer);
             }
-            PeerMessage::Members { members } => self.membership.handle_members(shared, members),
+            PeerMessage::Members { members } => self.membership.handle_members(shared, from.id, members),
             PeerMessage::NotAdmitted { reason } => self.membership.handle_rejected(shared, from.id, reason),
 
             PeerMessage::WhatIsBefore { position } => {

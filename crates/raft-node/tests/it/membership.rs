@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use raft_core::{ChangeRefusal, DiskId, Incarnation, MemberRole};
+use raft_core::{ChangeRefusal, DiskId, Incarnation, MemberRole, Raft};
 use raft_node::driver::PeerEvent;
 use raft_node::{Answer, Failure, MemberRequest, Members, NodeEvent, PeerIdentity, PeerMessage};
 
@@ -428,6 +428,28 @@ fn displaced_disk_reports_it_and_rejoins() {
     let other = cluster.ids().into_iter().find(|&other| other != leader && other != id).unwrap();
     cluster.crash(other);
     cluster.write(1);
+}
+
+/// A server that has missed a removal still lists the node ID, and means the same disk.
+#[test]
+fn outdated_list_of_members_displaces_nobody() {
+    let mut cluster = Cluster::formed(3, 16);
+    let (leader, removed) = (cluster.leader(), cluster.follower());
+    let other = cluster.ids().into_iter().find(|&other| other != leader && other != removed).unwrap();
+
+    cluster.crash(removed);
+    let removal = cluster.change(leader, MemberRequest::Remove { id: removed });
+    cluster.wait_for_members(removal);
+    cluster.start(removed);
+    assert!(cluster.step_until(|cluster| cluster.replica(removed).raft().is_some_and(Raft::is_removed)));
+
+    let from = cluster.running(other).identity;
+    let members = vec![(removed, address_of(removed))];
+    cluster.handle(removed, PeerEvent::Message { from, message: PeerMessage::Members { members } });
+    assert!(!cluster.replica(removed).is_displaced());
+
+    assert!(cluster.run_until(|cluster| cluster.replica(removed).is_removed()), "{}", cluster.logged(removed));
+    assert!(!cluster.logged(removed).contains("has taken its place"), "{}", cluster.logged(removed));
 }
 
 /// An operator who adds the address of the new disk thereby replaces the old one.

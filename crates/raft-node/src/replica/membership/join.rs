@@ -9,6 +9,7 @@
 //! [`REPLACE_AFTER`] and the disk answers at its address, or at once if an operator decides so (`change`).
 //! All others wait until an operator adds them. The log of a displaced disk is as good as that of any member that was down: it catches up from there.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use raft_core::{ChangeRefusal, Configuration, DiskId, Member, MemberChange, NodeId, PeerIdentity, Raft};
@@ -32,6 +33,9 @@ pub(super) struct Joining {
     /// The last reason for a rejection, so that each is logged once.
     rejection: Option<String>,
     id_status: IdStatus,
+    /// The address under which each server has last listed this server's node ID. A list names no disks, so its sender
+    /// may mean this very disk, unless it also rejects it.
+    listed_at: BTreeMap<NodeId, String>,
     /// Whether this process has seen a configuration that names its disk. A disk that catches up passes through
     /// configurations from before its time, which say nothing about it.
     has_been_member: bool,
@@ -84,6 +88,16 @@ impl Joining {
             (_, IdStatus::Unknown | IdStatus::Taken(_)) => MemberState::Unclear,
         }
     }
+
+    /// Notes the address of this server's node ID in a list of members, if the list has it.
+    fn note_list(&mut self, by: NodeId, address: Option<String>) {
+        if let Some(address) = address {
+            self.listed_at.insert(by, address);
+        } else {
+            self.listed_at.remove(&by);
+            self.id_status = IdStatus::Free;
+        }
+    }
 }
 
 /// Whether no configuration that this server knows names it with its disk.
@@ -118,6 +132,7 @@ impl Membership {
     pub(in crate::replica) fn log_state(&mut self, shared: &mut Shared) {
         if shared.leader().is_some() {
             self.joining.id_status = IdStatus::Unknown;
+            self.joining.listed_at.clear();
         }
         if let Some(Formed { initial, raft, .. }) = shared.formed.as_ref().filter(|_| !self.joining.has_been_member) {
             let names_disk = |configuration: &Configuration| configuration.has(raft.id(), raft.disk());
@@ -152,14 +167,19 @@ impl Membership {
     }
 
     /// Handles the list of members, as a member sends it.
-    pub(in crate::replica) fn handle_members(&mut self, shared: &mut Shared, members: Vec<(NodeId, String)>) {
+    pub(in crate::replica) fn handle_members(
+        &mut self,
+        shared: &mut Shared,
+        by: NodeId,
+        members: Vec<(NodeId, String)>,
+    ) {
+        let own = members.iter().find(|(id, _)| *id == shared.id());
         if self.is_joining(shared) {
-            let own = members.iter().find(|(id, _)| *id == shared.id());
-            self.joining.id_status = own.map_or(IdStatus::Free, |(_, address)| IdStatus::Taken(Some(address.clone())));
+            self.joining.note_list(by, own.map(|(_, address)| address.clone()));
         }
 
         // Its log may end before the entry that has added it again.
-        let may_be_member = !self.is_removed(shared) || members.iter().any(|(id, _)| *id == shared.id());
+        let may_be_member = !self.is_removed(shared) || own.is_some();
 
         if shared.seeks_members() {
             for (id, address) in members {
@@ -176,7 +196,15 @@ impl Membership {
 
     /// Handles a rejection by the leader. This server repeats its request.
     pub(in crate::replica) fn handle_rejected(&mut self, shared: &mut Shared, by: NodeId, reason: String) {
-        if self.is_joining(shared) && self.joining.rejection.as_ref() != Some(&reason) {
+        if !self.is_joining(shared) {
+            return;
+        }
+
+        if let Some(address) = self.joining.listed_at.remove(&by) {
+            self.joining.id_status = IdStatus::Taken(Some(address));
+        }
+
+        if self.joining.rejection.as_ref() != Some(&reason) {
             self.joining.rejection = Some(reason.clone());
             shared.events.push(NodeEvent::NotAdmitted { by, reason });
         }
