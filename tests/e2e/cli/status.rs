@@ -58,13 +58,12 @@ fn status_shows_why_the_leader_changed() {
     }
 
     cluster.node(to).kill();
-    cluster.leader();
+    let left = cluster.leader();
     let (term, reason, changed) = last_change(&ctl);
-    assert!(reason.starts_with("no leader for ") && reason.ends_with(" ms"), "{reason}");
+    assert_eq!(reason, format!("n{left} heard from no leader"));
     assert_eq!(changed, format!("in term {term}: {reason}"));
 
     // Without a majority there is no leader, and the last change stays the same.
-    let left = cluster.leader();
     let third = cluster.ids().into_iter().find(|id| ![to, left].contains(id)).unwrap();
     cluster.node(third).kill();
     let rejected = cluster.ctl_of(left).with("--timeout", "3s").run(&["get", "k"]);

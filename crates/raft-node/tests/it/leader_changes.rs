@@ -31,24 +31,66 @@ fn check_all(cluster: &Cluster, is_right: impl Fn(&str) -> bool) {
     }
 }
 
-fn is_silence(reason: &str) -> bool {
-    let milliseconds = reason.strip_prefix("no leader for ").and_then(|rest| rest.strip_suffix(" ms"));
-    milliseconds.and_then(|number| number.parse().ok()).is_some_and(|number: u64| number >= 150)
+/// The reason of a leader that has started its election by itself.
+fn silence_at(leader: NodeId) -> String {
+    format!("{leader} heard from no leader")
+}
+
+/// What a server reports that has not received the leader's reason.
+fn referral_to(leader: NodeId) -> String {
+    format!("{leader} was elected; its status has the reason")
 }
 
 #[test]
 fn all_servers_report_that_the_leader_was_silent() {
     let mut cluster = Cluster::formed(3, 1);
     let old = settle(&mut cluster);
-    check_all(&cluster, is_silence);
+    check_all(&cluster, |reason| reason == silence_at(old));
     cluster.crash(old);
-    assert_ne!(settle(&mut cluster), old);
-    check_all(&cluster, is_silence);
+    let leader = settle(&mut cluster);
+    assert_ne!(leader, old);
+    check_all(&cluster, |reason| reason == silence_at(leader));
     // A server that was down during the election knows the leader, and refers to it for the reason.
-    let leader = cluster.leader();
     cluster.start(old);
     settle(&mut cluster);
-    assert_eq!(last_change(&cluster, old).1, format!("{leader} was elected; its status has the reason"));
+    assert_eq!(last_change(&cluster, old).1, referral_to(leader));
+}
+
+/// The survivor's first timeout is short, and a restarted server has seen nothing of the outage.
+#[test]
+fn reason_after_a_long_outage_names_no_duration() {
+    for crashes_all in [false, true] {
+        let mut cluster = Cluster::formed(3, 1);
+        settle(&mut cluster);
+        let survivor = cluster.follower();
+        let crashed: Vec<NodeId> = cluster.ids().into_iter().filter(|&id| crashes_all || id != survivor).collect();
+        for &id in &crashed {
+            cluster.crash(id);
+        }
+        cluster.run_for(Duration::from_secs(10));
+
+        for &id in &crashed {
+            cluster.start(id);
+        }
+        let leader = settle(&mut cluster);
+        assert_eq!(last_change(&cluster, leader).1, silence_at(leader));
+    }
+}
+
+#[test]
+fn isolated_follower_does_not_take_its_own_timeout_for_the_reason() {
+    let mut cluster = Cluster::formed(3, 1);
+    let old = settle(&mut cluster);
+    let isolated = cluster.follower();
+    let to = cluster.ids().into_iter().find(|id| ![old, isolated].contains(id)).unwrap();
+    cluster.isolate(isolated);
+    cluster.run_for(Duration::from_secs(2));
+
+    cluster.transfer(old, Some(to));
+    cluster.run_for(Duration::from_secs(1));
+    cluster.heal();
+    assert_eq!(settle(&mut cluster), to);
+    assert_eq!(last_change(&cluster, isolated).1, referral_to(to));
 }
 
 /// The followers do not wait for an election timeout, as the leader's host refuses connections.
@@ -74,7 +116,7 @@ fn all_servers_report_a_leadership_transfer() {
 }
 
 #[test]
-fn isolated_leader_learns_why_it_was_replaced() {
+fn isolated_leader_refers_to_its_successor_for_the_reason() {
     let mut cluster = Cluster::formed(3, 1);
     let old = settle(&mut cluster);
     cluster.isolate(old);
@@ -85,11 +127,11 @@ fn isolated_leader_learns_why_it_was_replaced() {
         cluster.logged(old)
     );
     cluster.heal();
-    assert_ne!(settle(&mut cluster), old);
-    let (_, of_old) = last_change(&cluster, old);
-    assert!(of_old.starts_with("no leader for") || of_old.starts_with("no contact with a majority for"), "{of_old}");
+    let leader = settle(&mut cluster);
+    assert_ne!(leader, old);
+    assert_eq!(last_change(&cluster, old).1, referral_to(leader));
     for id in cluster.ids().into_iter().filter(|&id| id != old) {
-        assert!(is_silence(&last_change(&cluster, id).1));
+        assert_eq!(last_change(&cluster, id).1, silence_at(leader));
     }
 }
 
