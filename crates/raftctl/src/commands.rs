@@ -1,6 +1,7 @@
-//! The table of commands. Each file below holds a group of commands from their rows to their output.
+//! The table of commands. Each file below holds a few related commands, from their rows to their output.
 //!
-//! To add a command, write three things in the file of its group; `compact.rs` is the shortest example:
+//! To add a command, write three things in one of these files, or in a new one that `GROUPS` lists;
+//! `compact.rs` is the shortest example:
 //!
 //! 1. a row in `COMMANDS`, from which parsing, help, completion and the command reference are derived,
 //! 2. a type for its arguments that implements [`Command`](crate::spec::Command), and
@@ -39,37 +40,44 @@ pub(crate) mod watch;
 
 use crate::spec::Spec;
 
-/// The rows of each group, in the order of `help`.
-pub(crate) const GROUPS: &[&[Spec]] = &[
-    kv::COMMANDS,
-    range::COMMANDS,
-    txn::COMMANDS,
-    watch::COMMANDS,
-    lease::COMMANDS,
-    lock::COMMANDS,
-    history::COMMANDS,
-    revert::COMMANDS,
-    compact::COMMANDS,
-    status::COMMANDS,
-    health::COMMANDS,
-    hash::COMMANDS,
-    top::COMMANDS,
-    du::COMMANDS,
-    clients::COMMANDS,
-    record::COMMANDS,
-    member::COMMANDS,
-    user::COMMANDS,
-    backup::COMMANDS,
-    transfer::export::COMMANDS,
-    import::COMMANDS,
-    bench::COMMANDS,
-    help::COMMANDS,
-    completions::COMMANDS,
-    repl::COMMANDS,
+/// The commands that `help` lists under one heading.
+pub(crate) struct Group {
+    pub(crate) heading: &'static str,
+    /// The rows of each of its files.
+    pub(crate) files: &'static [&'static [Spec]],
+}
+
+impl Group {
+    fn commands(&self) -> impl Iterator<Item = &'static Spec> {
+        self.files.iter().copied().flatten()
+    }
+}
+
+/// All commands, in the order of `help`.
+pub(crate) const GROUPS: &[Group] = &[
+    Group { heading: "Keys", files: &[kv::COMMANDS, range::COMMANDS, txn::COMMANDS] },
+    Group { heading: "Watches, leases and locks", files: &[watch::COMMANDS, lease::COMMANDS, lock::COMMANDS] },
+    Group { heading: "History", files: &[history::COMMANDS, revert::COMMANDS, compact::COMMANDS] },
+    Group {
+        heading: "Inspecting the cluster",
+        files: &[
+            status::COMMANDS,
+            health::COMMANDS,
+            hash::COMMANDS,
+            top::COMMANDS,
+            du::COMMANDS,
+            clients::COMMANDS,
+            record::COMMANDS,
+            bench::COMMANDS,
+        ],
+    },
+    Group { heading: "Members and users", files: &[member::COMMANDS, user::COMMANDS] },
+    Group { heading: "Backups and copies", files: &[backup::COMMANDS, transfer::export::COMMANDS, import::COMMANDS] },
+    Group { heading: "Help and the REPL", files: &[help::COMMANDS, completions::COMMANDS, repl::COMMANDS] },
 ];
 
 pub(crate) fn all() -> impl Iterator<Item = &'static Spec> {
-    GROUPS.iter().copied().flatten()
+    GROUPS.iter().flat_map(Group::commands)
 }
 
 /// Returns the command with this name or alias, in any letter case.

@@ -8,6 +8,7 @@
 //! |---|---|
 //! | `table` | every setting, as one row with its name, help, type, range and default; start here |
 //! | `row`, `names` | what a row means, and the lookup of a row by its name |
+//! | `sections` | the headings of `--help`, and the flags under each |
 //! | `syntax`, `log`, `tls_mode` | how values are written, with the parsers of `raftd-syntax` |
 //! | `flags`, `environment`, `file`, `dev`, `embedded` | the sources, which `source` merges and `reader` parses |
 //! | `etcd` | one more source: the translation of etcd's command line |
@@ -36,6 +37,7 @@ mod print;
 mod reader;
 mod row;
 mod rules;
+mod sections;
 mod source;
 mod syntax;
 mod system_memory;
@@ -60,6 +62,7 @@ pub use error::{ConfigError, FileError};
 pub(crate) use flags::SettingFlags;
 pub(crate) use network::{NetworkConfig, Protocols};
 pub use raftd_syntax::{AddressError, HostPort, Problem};
+pub(crate) use sections::STARTING;
 pub use source::Origin;
 pub(crate) use tls_mode::TlsMode;
 pub use valid::{Config, Limits, Timers};

@@ -13,14 +13,23 @@ const PAGE: &str = "docs/reference/commands.md";
 const MARKER: &str = "<!-- The rest of this page is generated: \
                       UPDATE_GOLDENFILES=1 cargo test --workspace --test e2e command_reference -->\n";
 
-/// An index of the commands, followed by the help text of each.
-fn reference() -> String {
+/// An index of the commands, in the groups of `help`.
+fn index() -> String {
     let mut text = "\n| command | purpose |\n|---|---|\n".to_owned();
-    let raftctl = completions::command_line();
-    for command in raftctl.get_subcommands() {
-        writeln!(text, "| [`{name}`](#{name}) | {} |", command.get_about().unwrap(), name = command.get_name())
-            .unwrap();
+    for line in help::overview().lines() {
+        if let Some(heading) = line.strip_suffix(':') {
+            writeln!(text, "| **{heading}** | |").unwrap();
+        } else if let Some((name, summary)) = line.strip_prefix("  ").and_then(|row| row.split_once(' ')) {
+            writeln!(text, "| [`{name}`](#{name}) | {} |", summary.trim_start()).unwrap();
+        }
     }
+    text
+}
+
+/// The index, followed by the help text of each command.
+fn reference() -> String {
+    let mut text = index();
+    let raftctl = completions::command_line();
     for name in raftctl.get_subcommands().map(|command| command.get_name()) {
         writeln!(text, "\n### {name}\n\n```text\n{}\n```", help::text(Some(name)).trim_end()).unwrap();
     }

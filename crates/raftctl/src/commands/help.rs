@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use clap::{Arg, ArgAction, ValueHint};
 
+use super::Group;
 use crate::arguments::Arguments;
 use crate::error::CommandError;
 use crate::extra;
@@ -83,19 +84,25 @@ pub fn text(topic: Option<&str>) -> String {
     }
 }
 
-/// Lists the commands, and explains how to write them.
+/// Lists the commands by group, and explains how to write them.
 #[must_use]
 pub fn overview() -> String {
-    let mut text = String::new();
-    for spec in super::all() {
-        // Writing to a string cannot fail.
-        let _ = writeln!(text, "  {:11} {}", spec.name, spec.summary);
-    }
+    let groups: Vec<String> = super::GROUPS.iter().map(listing).collect();
+    let mut text = groups.join("\n");
     text.push_str(&extra::overview());
     text.push_str(
         "\n`help COMMAND` shows its flags and examples; `?` is short for `help`.\n\
          Quote arguments as in a shell; $'\\x00' stands for any byte; `--` ends the flags.\n",
     );
+    text
+}
+
+fn listing(group: &Group) -> String {
+    let mut text = format!("{}:\n", group.heading);
+    for spec in group.commands() {
+        // Writing to a string cannot fail.
+        let _ = writeln!(text, "  {:11} {}", spec.name, spec.summary);
+    }
     text
 }
 
@@ -130,6 +137,32 @@ fn clap_flag(flag: &FlagSpec) -> Arg {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// The commands in the overview, each with the heading above it.
+    fn listed(overview: &str) -> Vec<(&str, &str)> {
+        let mut commands = Vec::new();
+        for paragraph in overview.split("\n\n") {
+            let Some((heading, rows)) = paragraph.split_once(":\n") else { continue };
+            let names = rows.lines().filter_map(|row| row.split_whitespace().next());
+            commands.extend(names.map(|name| (name, heading)));
+        }
+        commands
+    }
+
+    #[test]
+    fn every_command_is_in_exactly_one_group() {
+        let overview = overview();
+        let listed = listed(&overview);
+        for spec in crate::commands::all() {
+            let headings: Vec<_> = listed.iter().filter(|(name, _)| *name == spec.name).collect();
+            assert_eq!(headings.len(), 1, "{}: {headings:?}", spec.name);
+        }
+    }
+
+    #[test]
+    fn the_overview_begins_with_set_and_get() {
+        assert_eq!(listed(&overview())[..2], [("set", "Keys"), ("get", "Keys")]);
+    }
 
     #[test]
     fn every_command_is_listed_and_explained() {

@@ -28,17 +28,6 @@ const LEASE: FlagSpec = FlagSpec::valued("--lease", "ID", "attach the key to an 
 
 pub(super) const COMMANDS: &[Spec] = &[
     Spec {
-        name: "get",
-        usage: "KEY [--rev R] [--raw]",
-        summary: "print a key's value",
-        words: (1, 1),
-        flags: &[FlagSpec::switch("--raw", "print the raw value, without a newline"), REVISION],
-        notes: "Exit code 1 if the key does not exist, or did not exist at revision R.",
-        examples: &["get config/color", "get config/color --rev 12", "get image --raw"],
-        parse: Get::parse,
-        ..Spec::DEFAULT
-    },
-    Spec {
         name: "set",
         aliases: &["put"],
         usage: "KEY VALUE [--if-absent] [--ttl TIME] [--lease ID] [--keep-lease]",
@@ -62,6 +51,17 @@ pub(super) const COMMANDS: &[Spec] = &[
         ],
         writes: true,
         parse: Set::parse,
+    },
+    Spec {
+        name: "get",
+        usage: "KEY [--rev R] [--raw]",
+        summary: "print a key's value",
+        words: (1, 1),
+        flags: &[FlagSpec::switch("--raw", "print the raw value, without a newline"), REVISION],
+        notes: "Exit code 1 if the key does not exist, or did not exist at revision R.",
+        examples: &["get config/color", "get config/color --rev 12", "get image --raw"],
+        parse: Get::parse,
+        ..Spec::DEFAULT
     },
     Spec {
         name: "touch",

@@ -2,7 +2,7 @@
 
 use super::command::Command;
 use crate::arguments::Arguments;
-use crate::commands::{self, GROUPS};
+use crate::commands::{self, GROUPS, Group};
 pub use crate::spec::FlagSpec;
 use crate::spec::{Invocation, Spec};
 
@@ -57,18 +57,28 @@ const fn row(spec: &Spec, build: Build) -> CommandSpec {
 }
 
 /// Finds a row at compile time, when iterators are not available.
-const fn named(name: &str, mut groups: &[&'static [Spec]]) -> &'static Spec {
+const fn named(name: &str, mut groups: &[Group]) -> &'static Spec {
     while let [group, later_groups @ ..] = groups {
-        let mut rows = *group;
-        while let [spec, later_rows @ ..] = rows {
-            if spec.name.eq_ignore_ascii_case(name) {
-                return spec;
-            }
-            rows = later_rows;
+        if let Some(spec) = named_in(name, group.files) {
+            return spec;
         }
         groups = later_groups;
     }
     panic!("a released command is missing from the table")
+}
+
+const fn named_in(name: &str, mut files: &[&'static [Spec]]) -> Option<&'static Spec> {
+    while let [file, later_files @ ..] = files {
+        let mut rows = *file;
+        while let [spec, later_rows @ ..] = rows {
+            if spec.name.eq_ignore_ascii_case(name) {
+                return Some(spec);
+            }
+            rows = later_rows;
+        }
+        files = later_files;
+    }
+    None
 }
 
 fn build(name: &str, arguments: &Arguments) -> Result<Command, String> {

@@ -53,7 +53,9 @@ impl CommandLine {
 /// Matches the arguments up to the command against `flags`.
 pub(crate) fn matches(flags: clap::Command, arguments: &[OsString]) -> Result<ArgMatches, clap::Error> {
     let flags = flags.mut_args(without_empty_variable);
-    flags.after_help(format!("Commands:\n{}\n{AFTER_HELP}", help::overview())).try_get_matches_from(arguments)
+    flags
+        .after_help(format!("The commands, by topic:\n\n{}\n{AFTER_HELP}", help::overview()))
+        .try_get_matches_from(arguments)
 }
 
 /// An empty variable counts as unset: that is how compose files leave one out.

@@ -5,6 +5,7 @@ use std::ffi::{OsStr, OsString};
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches, value_parser};
 
 use super::row::Row;
+use super::sections::{SECTIONS, STARTING, Section};
 use super::source::{Origin, Value, Values};
 use super::syntax::Kind;
 use super::table::ROWS;
@@ -15,12 +16,17 @@ pub(crate) struct SettingFlags(pub(super) Values);
 
 impl Args for SettingFlags {
     fn augment_args(command: Command) -> Command {
-        command.args(ROWS.iter().filter(|row| row.has_flag()).map(flag))
+        command.args(SECTIONS.iter().flat_map(flags_of))
     }
 
     fn augment_args_for_update(command: Command) -> Command {
         Self::augment_args(command)
     }
+}
+
+fn flags_of(section: &Section) -> impl Iterator<Item = Arg> {
+    let Section { heading, rows } = *section;
+    rows.iter().map(move |row| flag(row).help_heading(heading).hide_short_help(heading != STARTING))
 }
 
 fn flag(row: &Row) -> Arg {

@@ -6,9 +6,9 @@
 //! field: Type = "name", SYNTAX [in RANGE], Required | Optional | Default("value") [, needs ["other", ..]] [, variable "NAME"];
 //! ```
 //!
-//! To add a setting, append a row, use its field of [`Settings`], and describe it in `docs/reference/settings.md`, where
-//! `manual.rs` fills in its default and range. The order of the rows is that of `--help` and `--check-config`. `syntax.rs`
-//! defines the syntaxes, and `rules.rs` has the rules that involve the values of several settings.
+//! To add a setting, append a row, use its field of [`Settings`], list its flag in `sections.rs`, and describe it in
+//! `docs/reference/settings.md`, where `manual.rs` fills in its default and range. The order of the rows is that of
+//! `--check-config`. `syntax.rs` defines the syntaxes, and `rules.rs` has the rules that involve the values of several settings.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

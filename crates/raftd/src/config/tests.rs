@@ -2,6 +2,8 @@
 
 #![allow(clippy::unwrap_used, clippy::indexing_slicing)]
 
+mod help;
+
 use std::ffi::OsString;
 use std::fs;
 use std::os::unix::ffi::OsStringExt;
@@ -532,19 +534,6 @@ proptest! {
                 prop_assert!(!error_line(&error).contains(|c: char| c.is_control()));
             }
         }
-    }
-}
-
-#[test]
-fn every_setting_is_a_flag_whose_help_states_the_default() {
-    let Invocation::Show(help) = cli::parse(["raftd".into(), "--help".into()]).unwrap() else { panic!() };
-    for row in ROWS.iter().filter(|row| row.has_flag()) {
-        let (name, default) = (row.name, row.default());
-        let request = server_request(["raftd".into(), format!("--{name}").into(), "x".into()]);
-        assert_eq!(request.settings.0.into_keys().collect::<Vec<_>>(), [name]);
-        let entry = help.split(&format!("--{name} ")).nth(1).unwrap();
-        let entry = entry.split("\n      --").next().unwrap();
-        assert!(default.is_none_or(|default| entry.contains(&format!("[default: {default}]"))), "{name}: {entry}");
     }
 }
 

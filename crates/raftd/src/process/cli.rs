@@ -11,12 +11,13 @@ use raftd_tools::init::InitFlags;
 use raftd_tools::offline::flags::{AllReplayFlags, Tool};
 pub use raftd_tools::{LogFlags, RecoverFlags, ReplayFlags, RestoreFlags, Show, VerifyFlags};
 
-use crate::config::SettingFlags;
+use crate::config::{STARTING, SettingFlags};
 use crate::exit::RunError;
 
 /// The server of an in-memory key-value database, replicated with Raft and persisted to disk.
 #[derive(Debug, Parser)]
-#[command(name = "raftd", version, args_conflicts_with_subcommands = true, after_help = AFTER_HELP)]
+#[command(name = "raftd", version, args_conflicts_with_subcommands = true)]
+#[command(after_help = format!("{EXAMPLES}\n\n{WHERE_THE_REST_IS}"), after_long_help = format!("{DETAILS}\n\n{EXAMPLES}"))]
 struct Cli {
     #[command(flatten)]
     server: ServerFlags,
@@ -42,30 +43,40 @@ enum Command {
     },
 }
 
-const AFTER_HELP: &str = "\
+const EXAMPLES: &str = "\
+To try one node:
+    raftd --dev
+To start three nodes on this machine, each in its own terminal:
+    raftd --id 1 --data-dir n1 --listen 127.0.0.1:7001 --cluster 1=127.0.0.1:7001,2=127.0.0.1:7002,3=127.0.0.1:7003
+    raftd --id 2 --data-dir n2 --listen 127.0.0.1:7002 --cluster 1=127.0.0.1:7001,2=127.0.0.1:7002,3=127.0.0.1:7003
+    raftd --id 3 --data-dir n3 --listen 127.0.0.1:7003 --cluster 1=127.0.0.1:7001,2=127.0.0.1:7002,3=127.0.0.1:7003
+To write the settings and certificates of a secured cluster:
+    raftd init prod --nodes 10.0.0.1,10.0.0.2,10.0.0.3";
+
+const WHERE_THE_REST_IS: &str =
+    "raftd --help lists all flags: timers, storage, limits, logging, TLS, users, HTTP, Redis and etcd.";
+
+const DETAILS: &str = "\
 A setting is a flag (--data-dir), a variable (RAFTD_DATA_DIR) or a key in the --config file (data-dir or data_dir). Flags
 override variables, and variables override the file. Sizes: 65536, 64KiB, 64MiB, 1GiB. Durations: 150ms, 2s, 1h30m.
 RUST_LOG selects the log events: RUST_LOG=debug.
 
 Exit status: 0 stopped on request, 1 failed at run time, 2 invalid flags or configuration, 3 the data directory is locked,
-belongs to another node, or has another version, 4 unrecoverable corruption in the data directory.
-
-To try it:          raftd --dev
-A secured cluster:  raftd init prod --nodes 10.0.0.1,10.0.0.2,10.0.0.3";
+belongs to another node, or has another version, 4 unrecoverable corruption in the data directory.";
 
 /// The flags of the server.
 #[derive(Debug, Default, Args)]
 pub struct ServerFlags {
     /// Start one node on 127.0.0.1:7001 with temporary data, to try it or to test against it
-    #[arg(long)]
+    #[arg(long, help_heading = STARTING)]
     pub(crate) dev: bool,
     #[command(flatten)]
     pub(crate) settings: SettingFlags,
     /// Configuration file
-    #[arg(long, value_name = "FILE.toml")]
+    #[arg(long, value_name = "FILE.toml", help_heading = STARTING)]
     pub(crate) config: Option<PathBuf>,
     /// Print the merged configuration as TOML, with the source of each value, and exit
-    #[arg(long)]
+    #[arg(long, help_heading = STARTING)]
     pub(crate) check_config: bool,
 }
 
