@@ -259,7 +259,7 @@ describe('the playground', NEEDS_BROWSER, () => {
     await author.onServer('leader', 'Kill n');
     await author.choose('A minority refuses');
     for (const name of ['Split the network', 'Write B']) await author.click(name);
-    await author.stepTo(/fails the write/);
+    await author.stepTo(/answers the write with an error/);
     const moment = await author.page.locator('#link').getAttribute('href');
     await author.page.waitForURL(({ hash }) => hash === moment);
     assert.match(moment, /story=a-minority-refuses&step=3&t=/);

@@ -34,6 +34,20 @@ async function checkRewind(cluster) {
   assert.ok(Math.abs(now - t) <= 20, `${t} was shown, but it is ${now}`);
 }
 
+/** Returns the values of the failed writes of which the page has not told whether they have taken effect by the end. */
+function untoldWrites({ history }) {
+  const facts = new Facts(history, history.end);
+  const requests = history.events.filter(({ type, command }) => type === 'request' && command?.operation === 'set');
+  const failed = requests.map(({ command }) => facts.writeOf(command.value)).filter((one) => facts.failureOf(one));
+
+  const untold = failed.filter(({ request, entry }) => {
+    const told = history.moments.findLast((moment) => moment.request === request)?.text.source;
+    const hasEffect = entry !== undefined && facts.isCommitted(entry);
+    return !told || told.includes('has taken effect') !== hasEffect;
+  });
+  return untold.map(({ request }) => request.command.value);
+}
+
 /** Yields all that the page says at each step of the replay, and at a random time before the next. */
 function* sentencesOf(student) {
   const { recording, player } = student.cluster.view;
@@ -54,7 +68,7 @@ function* sentencesOf(student) {
   }
 }
 
-test('an action happens at the moment shown, every sentence is true, and the link keeps it all', async (t) => {
+test('an action happens at the moment shown, every sentence is true, every fate is told, and the link keeps it all', async (t) => {
   const made = new Set();
   const untruths = new Map();
   let count = 0;
@@ -72,6 +86,7 @@ test('an action happens at the moment shown, every sentence is true, and the lin
     const copy = await clusterOf(link);
     assert.ok(JSON.stringify(copy.history.events) === JSON.stringify(cluster.history.events), link);
     assert.match(audit(cluster.history, Infinity), / (\d+) of \1\./, link);
+    assert.deepEqual(untoldWrites(cluster), [], link);
 
     for (const [sentence, facts] of sentencesOf(student)) {
       const { claims, faults } = examine(sentence, facts);

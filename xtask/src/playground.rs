@@ -1,4 +1,7 @@
-//! `cargo xtask playground`: builds one file with the live view, a cluster in WebAssembly, and the recordings of three mutants.
+//! `cargo xtask playground`: builds one file with the live view, a cluster in WebAssembly, the recordings of three mutants,
+//! and excerpts of `raft-core`.
+
+mod excerpts;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -37,15 +40,18 @@ struct Experiment {
 }
 
 /// # Errors
-/// If the compiler lacks the target, a build fails, or the page is too large.
+/// If the compiler lacks the target, a build fails, the source lacks an excerpt, or the page is too large.
 pub(crate) fn run(Arguments { output, rustc }: &Arguments) -> Result<ExitCode> {
+    // This fails soonest, so it comes first.
+    let excerpts = excerpts::collect()?;
+
     let folder = target_directory()?.join("playground");
     let module = build_module(rustc, &folder.join("module"))?;
     let copy = TreeCopy::update(&folder)?;
-    let mutants = folder.join("mutants.json");
-    write(&mutants, &record_mutants(&copy)?.to_string())?;
+    let contents = folder.join("contents.json");
+    write(&contents, &json!({ "mutants": record_mutants(&copy)?, "excerpts": excerpts }).to_string())?;
 
-    let page = output_of(helper(&copy).arg("page").args([module, mutants]))?;
+    let page = output_of(helper(&copy).arg("page").args([module, contents]))?;
     let size_bytes = page.len();
     ensure!(size_bytes <= MAX_PAGE_BYTES, "the page has {size_bytes} bytes, and may have {MAX_PAGE_BYTES}");
     let output = output.clone().unwrap_or_else(|| workspace_root().join("docs/playground.html"));

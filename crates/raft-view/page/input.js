@@ -105,8 +105,8 @@ function actionOf(event, view) {
     return undefined;
   const pick = attributeAt(event, 'data-pick');
   if (pick && (key === ' ' || key === 'Enter')) return () => toggle(view, pick);
-  // Escape closes an open menu, and the text of a lesson fits only its own picture.
-  if (view.caption || document.querySelector(':popover-open')) return undefined;
+  // Escape closes an open menu or dialog, and the text of a lesson fits only its own picture.
+  if (view.caption || document.querySelector(':popover-open, dialog[open]')) return undefined;
   if (key === ' ') return target.matches('button, a, #labels') ? undefined : () => player.toggle();
   if (key === 'ArrowLeft' || key === 'ArrowRight') {
     const [direction, { film }] = [

@@ -15,6 +15,7 @@ import { Timeline } from '#draw/timeline';
 import { drawTraffic } from '#draw/traffic';
 import { callAt } from '#model/following';
 import { motionAt, queued, Stroboscope } from '#model/motion';
+import { codeLink } from '#text/code';
 import { explain, explainKey } from '#text/explanations';
 import { html } from '#text/markup';
 import { cited } from '#text/sources';
@@ -27,6 +28,8 @@ const SAMPLE_MS = 3200;
 const LIVE_FRAME_MS = 30;
 /** It rests when the reader has done nothing for so long. */
 const REST_AFTER_MS = 5 * 60_000;
+/** A wider figure shows the same ring, enlarged. */
+const WIDEST_RING = 560;
 
 export class View {
   /** What the reader has clicked, as `explain` takes it. */
@@ -39,6 +42,8 @@ export class View {
   caption;
   /** What came of the reader's last action, and when. @type {{text: Markup, t?: number} | undefined} */
   remark;
+  /** Whether the page has excerpts of the source. Only the playground has. */
+  hasCode = false;
   /** While the recording is built again, nothing is drawn, and the reader cannot act. */
   isFrozen = false;
   /** Called when the reader has picked something. */
@@ -119,7 +124,7 @@ export class View {
   #layout(world) {
     return layOut(
       world.shown().map(({ id }) => id),
-      this.#widths.figure,
+      Math.min(this.#widths.figure, WIDEST_RING),
       this.#shortWindow.matches,
     );
   }
@@ -146,7 +151,7 @@ export class View {
     this.drawExtras();
     const { player, picked, followed } = this;
     const layout = this.#layout(world);
-    element('ring').setAttribute('height', String(layout.height));
+    element('ring').setAttribute('height', String((layout.height * this.#widths.figure) / layout.width));
     element('ring').setAttribute('viewBox', `0 0 ${layout.width} ${layout.height}`);
     show('servers', drawServers(world, layout, { picked, followed, isLive: player.mode === 'live' }));
 
@@ -168,15 +173,16 @@ export class View {
   #drawSentence(world) {
     const { player, recording } = this;
     const moment = player.mode === 'live' ? undefined : player.moment;
-    const { text, section, logged } = this.caption ?? moment ?? summary(recording, player.t);
+    const { text, section, logged, code } = this.caption ?? moment ?? summary(recording, player.t);
     const candidacy = player.mode === 'live' && !this.caption ? world.leader()?.candidacy : undefined;
     const replay = html`<button type="button" class="link" data-election>Replay</button>`;
-    const election =
-      candidacy && html`elected at ${clock(recording, candidacy.t, 1)}, after “${candidacy.reason}” ${replay}`;
+    const election = candidacy && html`elected at ${clock(recording, candidacy.t, 1)} ${replay}`;
     // Otherwise a leader could seem to commit what no follower has.
     const sampled = world.shown().some(({ gap }) => gap === 'load') && 'the logs are samples from different moments';
     const details = [logged, election].filter(Boolean).map((detail) => html`<span class="detail">${detail}</span>`);
-    const sources = [section && cited(section), sampled].filter(Boolean).map((source) => html`<span>${source}</span>`);
+    const sources = [section && cited(section), sampled, code && codeLink(code)]
+      .filter(Boolean)
+      .map((source) => html`<span>${source}</span>`);
     // A screen reader could not keep up with a replay.
     element('now').ariaLive = player.mode === 'paused' || this.caption ? 'polite' : 'off';
     show('sentence', text);
@@ -189,10 +195,25 @@ export class View {
     element('explanation').classList.toggle('asked', explained !== undefined);
     const sentence = explained ?? (this.followed && !this.caption ? explainKey(this.followed, world) : undefined);
     const source = sentence?.section && html`${cited(sentence.section)}${sentence.logged && ` · ${sentence.logged}`}`;
+    const code = this.hasCode && sentence?.code && codeLink(sentence.code);
+    const fate = sentence && !explained && this.#fate();
     show(
       'explanation',
-      html`${sentence && html`<p>${sentence.text}</p>`}${source && html`<p class="soft">${source}</p>`}`,
+      html`${fate && html`<p>${fate.text}</p>`}${sentence && html`<p>${sentence.text} ${code}</p>`}${source && html`<p class="soft">${source}</p>`}`,
     );
+  }
+
+  /** The client in the picture knows only of its failure, so what became of its write stays in sight beside it. */
+  #fate() {
+    const { followed, player } = this;
+    const { history } = this.recording;
+    const call = followed && callAt(followed, history, player.t);
+    // A server that was paused may still report success.
+    if (!call || (call.response && !call.response.error)) return undefined;
+
+    const fate = history.moments.findLast(({ t, request }) => request === call.request && t <= player.t);
+    const isAbove = player.mode !== 'live' && fate === player.moment;
+    return isAbove ? undefined : fate;
   }
 
   #drawRemark() {

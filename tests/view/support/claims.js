@@ -65,13 +65,42 @@ export class Facts {
     return commit?.t <= this.t && this.holds(this.history.worldAt(commit.t).server(commit.node), entry);
   }
 
+  /** The request that sets a value, and the last entry for it at any time. No two writes have the same value. */
+  writeOf(value) {
+    const sets = ({ command }) => command?.value === String(value);
+    const { events } = this.history;
+    const appends = events.filter(({ type, entries }) => type === 'append' && entries.some(sets));
+    const request = events.find((event) => event.type === 'request' && sets(event));
+    return { request, appended: appends[0]?.t, entry: appends.at(-1)?.entries.find(sets) };
+  }
+
+  isEntryOf(value, { index, term }) {
+    const { entry } = this.writeOf(value);
+    return entry.index === index && entry.term === term;
+  }
+
+  /** What the client of a write has got by now, unless it has succeeded or still waits. */
+  failureOf({ request }) {
+    const isEnd = ({ type, id, fault }) => (type === 'response' && id === request.id) || fault === 'kill';
+    const end = this.history.events.find((one) => one.t >= request.t && one.node === request.node && isEnd(one));
+    if (!(end?.t <= this.t)) return undefined;
+    return end.fault ? 'no answer' : end.error && 'an error';
+  }
+
+  /** Whether the server of a write has been paused before it responded. */
+  wasStalled({ request }) {
+    const isEnd = ({ type, id, fault }) => (type === 'response' && id === request.id) || fault === 'pause';
+    const end = this.history.events.find((one) => one.t >= request.t && one.node === request.node && isEnd(one));
+    return end?.fault === 'pause' && end.t <= this.t;
+  }
+
   /** Whether a majority has an entry on disk, by the configuration of one that has committed it. */
   isOnMost = (entry) =>
     this.all.some((one) => one.commit >= entry.index && this.most(one, (other) => this.stores(other, entry)));
 }
 
 /** In a pattern, S stands for a server, L for a list of servers, E for an entry, and N for a number. */
-export const CLAIMS = Object.entries({
+export const CLAIMS = compile({
   // Elections.
   '^The election timer of S runs out\\. It was set to a random time, N ms': (f, s, ms) =>
     s.role === 'follower' &&
@@ -177,8 +206,18 @@ export const CLAIMS = Object.entries({
   '^E is on the disks of a majority': (f, entry) => f.isCommitted(entry) && f.isOnMost(entry),
   'So S learns that E is committed, and applies it': (f, s, entry) => f.holds(s, entry) && s.applied >= entry.index,
   '^S has (?:applied|heard) .*(?:report success|and responds)': (f, s) => f.last(s, 'response', (one) => !one.error),
-  '^S fails the': (f, s) => f.last(s, 'response', (one) => one.error),
-  '^S fails the \\w+\\. It reaches': (f, s) => !f.reachesMost(s),
+  '^S answers the \\w+ with an error': (f, s) => f.last(s, 'response', (one) => one.error),
+  '^S answers the \\w+ with an error\\. It reaches': (f, s) => !f.reachesMost(s),
+  '^The client that asked to set x to N got (an error|no answer)': (f, value, failure) =>
+    f.failureOf(f.writeOf(value)) === failure || (failure === 'no answer' && f.wasStalled(f.writeOf(value))),
+  'to N got .* Its write has reached no log, and never': (f, value) => !f.writeOf(value).entry,
+  'to N got .* no leader has appended it so far': (f, value) => !(f.writeOf(value).appended <= f.t),
+  'to N got .* a leader can still commit entry E': (f, value, entry) =>
+    f.isEntryOf(value, entry) && !f.isCommitted(entry),
+  'to N got .* has taken effect all the same: entry E': (f, value, entry) =>
+    f.isEntryOf(value, entry) && f.isCommitted(entry),
+  'to N got .* never takes effect: .* entry N of term N': (f, value, index, term) =>
+    f.isEntryOf(value, { index, term }) && !new Facts(f.history, Infinity).isCommitted({ index, term }),
   '^S logs: “(.*)”': (f, s) => f.last(s, 'note'),
 
   // The cluster as a whole.
@@ -214,11 +253,22 @@ export const CLAIMS = Object.entries({
     leads(s) && (other.term > s.term || index <= s.base.index || f.stores(other, { index, term: termAt(s, index) })),
   '^(\\w+) from S to S.*, (?:on its way|lost|its arrival)': (f, kind, from, to) =>
     f.last(from, 'send', ({ peer, message }) => peer === to.id && message.kind === kind),
-}).map(([form, holds]) => {
-  const parts = { S: '(n\\d+)', L: '(n\\d+(?:(?:, | and )n\\d+)*)', E: '(\\d+@\\d+)', N: '([\\d.]*\\d)' };
-  const kinds = form.match(/(?<!\\)\b[SLEN]\b|\((?!\?)/g) ?? [];
-  return { form, holds, kinds, pattern: new RegExp(form.replace(/(?<!\\)\b[SLEN]\b/g, (kind) => parts[kind])) };
 });
+
+/** Turns a table of forms and their checks into claims. */
+export function compile(table) {
+  const parts = {
+    S: '(n\\d+)',
+    L: '(n\\d+(?:(?:, | and )n\\d+)*)',
+    E: '(\\d+@\\d+)',
+    N: '([\\d.]*\\d)',
+    V: '«(\\w)»',
+  };
+  return Object.entries(table).map(([form, holds]) => {
+    const kinds = form.match(/(?<!\\)\b[SLENV]\b|\((?!\?)/g) ?? [];
+    return { form, holds, kinds, pattern: new RegExp(form.replace(/(?<!\\)\b[SLENV]\b/g, (kind) => parts[kind])) };
+  });
+}
 
 function parse(kind, text, world) {
   const numbers = text.match(/\d+/g)?.map(Number);
@@ -228,27 +278,46 @@ function parse(kind, text, world) {
   return kind === 'N' ? Number(text) : text;
 }
 
-/** Returns the claims that a sentence makes, and what is wrong with it. */
-export function examine({ text: { source } }, facts) {
-  const words = source
+/** Returns a text without its markup, and with the term of each entry. */
+export const wordsOf = (source) =>
+  source
     .replace(/data-entry="(.*?)">\d+/g, '>$1')
     .replace(/<[^>]*>/g, '')
     .replace(/\s+/g, ' ')
     .trim();
-  const claims = CLAIMS.filter(({ pattern }) => pattern.test(words));
-  const faults = claims.length > 0 ? [] : ['no claim is known'];
-  for (const { form, holds, kinds, pattern } of claims) {
-    const subjects = words
-      .match(pattern)
-      .slice(1)
-      .map((text, i) => parse(kinds[i], text, facts.world));
-    if (!holds(facts, ...subjects)) faults.push(form);
-  }
 
-  for (const [, look, colour, id] of source.matchAll(/class="chip (\S+) term-(\d)[^>]*>n(\d+)/g)) {
+/** Returns those of the known claims that some words make, and what is wrong with them. */
+export function check(words, known, facts) {
+  const claims = known.filter(({ pattern }) => pattern.test(words));
+  const untrue = claims.filter((claim) => !isTrue(claim, words, facts)).map(({ form }) => form);
+  const faults = claims.length > 0 ? untrue : ['no claim is known'];
+  return { claims, faults: faults.map((fault) => `${fault}: “${words}”`) };
+}
+
+function isTrue({ holds, kinds, pattern }, words, facts) {
+  const [, ...texts] = words.match(pattern);
+  try {
+    return holds(facts, ...texts.map((text, i) => parse(kinds[i], text, facts.world)));
+  } catch (error) {
+    // The claim is about an event that has not happened.
+    if (error instanceof TypeError) return false;
+    throw error;
+  }
+}
+
+/** Returns a fault for each server that looks otherwise in a text than in the picture. */
+export function wrongLooks(source, facts) {
+  const chips = [...source.matchAll(/class="chip (\S+) term-(\d)[^>]*>n(\d+)/g)];
+  const wrong = chips.filter(([, look, colour, id]) => {
     const { role, term, process, gap } = facts.world.server(Number(id));
     const isRight = look === (['killed', 'exited'].includes(process) ? 'down' : role) && Number(colour) === term % 4;
-    if (!isRight && !gap) faults.push('the look of a server');
-  }
-  return { claims, faults: faults.map((fault) => `${fault}: “${words}”`) };
+    return !isRight && !gap;
+  });
+  return wrong.map(() => `the look of a server: “${wordsOf(source)}”`);
+}
+
+/** Returns the claims that a sentence makes, and what is wrong with it. */
+export function examine({ text: { source } }, facts) {
+  const { claims, faults } = check(wordsOf(source), CLAIMS, facts);
+  return { claims, faults: [...faults, ...wrongLooks(source, facts)] };
 }

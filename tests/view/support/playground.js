@@ -18,7 +18,9 @@ import { Reader } from './browser.js';
 export const COMMITTED = fileURLToPath(new URL('../../../docs/playground.html', import.meta.url));
 /** PLAYGROUND names a fresh build to test instead of the committed file. */
 export const FILE = process.env.PLAYGROUND ?? COMMITTED;
-export const { module, mutants } = JSON.parse(readFileSync(FILE, 'utf8').match(/application\/json">([^<]*)/)[1]);
+export const { module, mutants, excerpts } = JSON.parse(
+  readFileSync(FILE, 'utf8').match(/application\/json">([^<]*)/)[1],
+);
 
 export const SCREENS = {
   phone: { viewport: { width: 360, height: 740 }, hasTouch: true, isMobile: true },

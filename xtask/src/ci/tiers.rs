@@ -96,8 +96,11 @@ const LONG: &[Step] = &[
     Step::new("forms for macOS", Cargo("test --workspace --features portable --test e2e")),
     PAGE_TOOLS,
     Step::new("build of the playground", BuildPlayground),
-    Step::new("tests of the playground", TestPlayground("course.long.js playground.long.js random-play.long.js"))
-        .after("build of the playground"),
+    Step::new(
+        "tests of the playground",
+        TestPlayground("course.long.js lessons.test.js playground.long.js random-play.long.js"),
+    )
+    .after("build of the playground"),
     Step::new("library in another project", Script("tests/deploy/library.sh")),
     Step::new("installation from git", Script("tests/deploy/install.sh")),
     Step::new("containers", Script("tests/deploy/containers.sh")).needing("podman"),

@@ -1,10 +1,16 @@
-// What a lesson can do besides telling a story: start its own cluster, stop the picture at an event, and reveal a part.
+// What a lesson can do besides telling a story: start its own cluster, play a film with its text, and reveal a part.
 
 /** @import {Event, EventOf} from '#model/format' */
+/** @import {Line} from '#model/player' */
 /** @import {Simulation} from '#playground/simulation' */
 /** @import {Stage} from '#stories/stage' */
+/** @import {Markup} from '#text/markup' */
+/** @import {Sentence} from '#text/narrator' */
 /** @import {Section} from '#text/sources' */
-import { between } from '#model/sorted';
+import { UNTIMED } from '#model/motion';
+import { between, countUntil } from '#model/sorted';
+import { spaced } from '#text/markup';
+import { redrawn } from '#text/words';
 
 /** The parts of the picture, in the order in which the course explains them. The style sheet hides them. */
 const PARTS = /** @type {const} */ (['value', 'log', 'roles', 'messages', 'timers', 'terms', 'commits']);
@@ -16,6 +22,12 @@ const PATIENCE_MS = 3_000;
 export class Lesson {
   /** @type {string[]} */
   hidden = [];
+  /** The text of the current step. @type {Line[]} */
+  lines = [];
+  /** Where the film of the step ends. Absent while the picture repeats the heartbeats. @type {number | undefined} */
+  until;
+  /** The excerpts of the source that have decided what the step shows. @type {string[] | undefined} */
+  code;
   #simulation;
 
   /** @param {Stage} stage @param {Simulation} simulation @param {Section} section */
@@ -28,6 +40,19 @@ export class Lesson {
 
   get now() {
     return this.cluster.history.end;
+  }
+
+  /** Whether the film of the step has reached its end. */
+  get isShown() {
+    return this.until === undefined || this.cluster.view.player.t >= this.until;
+  }
+
+  /** What the picture has shown by now. Servers and entries in it look as they do in the picture. @returns {Sentence} */
+  get caption() {
+    const { t } = this.cluster.view.player;
+    const reached = this.lines.slice(0, countUntil(this.lines, t));
+    const text = redrawn(spaced(reached.map((line) => line.text)), this.cluster.history.worldAt(t));
+    return { text, section: this.section, code: this.isShown ? this.code : undefined };
   }
 
   /** Shows the parts of the picture up to this one. @param {Part} part */
@@ -52,6 +77,11 @@ export class Lesson {
     return from;
   }
 
+  /** Causes a fault, and returns the time at which the picture shows it. @param {string} action as in a link */
+  cause(action) {
+    return this.first('fault', this.run(action)).t;
+  }
+
   /**
    * Returns the first such event after a time, and runs the cluster until there is one.
    * @template {Event['type']} Type
@@ -68,6 +98,11 @@ export class Lesson {
     throw new Error(`the expected ${type} did not happen`);
   }
 
+  /** Returns the first victory in an election after a time. @param {number} from */
+  victory(from) {
+    return this.first('role', from, ({ role }) => role === 'leader');
+  }
+
   /** Returns when the first message of a kind to arrive is half way. @param {string} kind @param {number} from */
   halfWay(kind, from) {
     const arrival = this.first('receive', from, ({ message }) => message.kind === kind);
@@ -77,9 +112,45 @@ export class Lesson {
     return ((message?.t ?? from) + arrival.t) / 2;
   }
 
-  /** Plays a stretch, and stays at its end. Returns the world there. @param {number} from @param {number} until */
-  play(from, until) {
-    this.cluster.view.player.replay(from, until, true);
-    return this.cluster.history.worldAt(until);
+  /** Returns when the first response after a time has reached the client in the picture. @param {number} from */
+  answered(from) {
+    const { t } = this.first('response', from);
+    const { film } = this.cluster.history;
+    return film.timeAt(film.at(t) + 1.1 * UNTIMED);
+  }
+
+  /**
+   * Plays a film, in which each line of the text appears at its time and then stays. Returns the whole text.
+   * @param {[t: number, text: Markup][]} lines in order of time; the film begins with the first
+   * @param {{until?: number, code?: string[]}} [options] the film ends with the last line, or else at `until`
+   */
+  play(lines, { until = lines[lines.length - 1][0], code } = {}) {
+    this.lines = lines.map(([t, text]) => ({ t, text }));
+    this.until = until;
+    this.code = code;
+    this.replay();
+    return spaced(this.lines.map(({ text }) => text));
+  }
+
+  /** Shows a text beside a still picture of the present. @param {Markup} text @param {string[]} [code] */
+  still(text, code) {
+    return this.play([[this.now, text]], { code });
+  }
+
+  /** Shows a text beside the heartbeats of the present, in slow motion. @param {Markup} text @param {string[]} [code] */
+  watch(text, code) {
+    this.still(text, code);
+    this.until = undefined;
+    this.cluster.view.player.goToEnd();
+    return text;
+  }
+
+  /** Plays the film of the step from its beginning. */
+  replay() {
+    const { player } = this.cluster.view;
+    const from = this.lines[0].t;
+    player.lines = this.lines;
+    if (this.until === undefined || this.until === from) player.seek(from);
+    else player.replay(from, this.until, true);
   }
 }

@@ -1,13 +1,13 @@
-// The course: Raft from nothing, one idea at a time. Its later lessons are stories that can also be played alone.
+// The course: Raft from nothing, one idea at a time. Three of its lessons are stories that can also be played alone.
 
 /** @import {Simulation} from '#playground/simulation' */
 /** @import {Shelf} from '#stories/shelf' */
 /** @import {Markup} from '#text/markup' */
 /** @import {Section} from '#text/sources' */
 import { election, terms, timing } from '#course/elections';
+import { repair, unansweredWrite } from '#course/failures';
 import { Lesson } from '#course/lesson';
 import { oneServer, replication, threeServers } from '#course/logs';
-import { repair } from '#stories/partitions';
 
 export const FIRST_LESSON = 'lesson-1';
 
@@ -20,10 +20,11 @@ export function course(simulation, { stories: [vote, restriction, commit] }) {
     ['Elections', '§ 3.4', election],
     ['Terms', '§ 3.3', terms],
     ['Replication', '§ 3.5', replication],
-    ['Repair', '§ 3.5', (lesson) => lesson.start(3, ['A', 'B']).then(() => repair(lesson.stage))],
+    ['Repair', '§ 3.5', repair],
     ['Safe votes', '§ 3.8', ({ stage }) => vote.plot(stage)],
     ['Safe leaders', '§ 3.6.1', ({ stage }) => restriction.plot(stage)],
     ['Safe commits', '§ 3.6.2', ({ stage }) => commit.plot(stage)],
+    ['An unanswered write', '§ 3.6.2', unansweredWrite],
     ['Timing', '§ 3.9', timing],
   ];
   return {

@@ -11,7 +11,7 @@ import { shortened, shorthand, tagText } from '#text/commands';
 import { html } from '#text/markup';
 
 /** Half the size of the client's box. */
-const REACH = { x: 29, y: 17 };
+const REACH = { x: 33, y: 17 };
 
 /** The client stands in the middle, equally far from all servers. @param {Layout} layout @returns {Point} */
 function placeOf({ places, width }) {
@@ -35,6 +35,14 @@ function tagOf(event) {
   return square('', command ? tagText(shorthand(command)) : `${kind || outcome}`);
 }
 
+/** @param {Call | undefined} call @param {boolean} isAnswered whether its response has arrived in the picture */
+function stateOf(call, isAnswered) {
+  if (!call) return 'ready';
+  if (call.isOrphaned) return 'no answer';
+  if (!isAnswered) return 'waiting';
+  return call.response?.error ? 'got error' : 'got ok';
+}
+
 /**
  * The client that writes the followed key, with its request or its response on the way.
  * @param {Call | undefined} call
@@ -44,7 +52,7 @@ function tagOf(event) {
 export function drawClient(call, errand, layout) {
   const [from, to] = [placeOf(layout), call && layout.places.get(call.request.node)];
   const isAnswered = call?.response !== undefined && errand === undefined;
-  const state = !call ? 'ready' : !isAnswered ? 'waiting' : call.response?.error ? 'got error' : 'got ok';
+  const state = stateOf(call, isAnswered);
   // An answer stays in sight for long, so it names its request.
   const value = isAnswered ? call.request.command?.value : undefined;
   const caption = value ? `${shortened(value, 2)}: ${call?.response?.error ? 'error' : 'ok'}` : state;
@@ -60,7 +68,7 @@ export function drawClient(call, errand, layout) {
   const [near, far] = [REACH.y + 12, distance - layout.radius];
   const share = errand && (errand.event.type === 'request' ? errand.progress : 1 - errand.progress);
   const [end, tag] = [at(far), at(near + (far - 10 - near) * (share ?? 0))];
-  return html`<g class="client"><path class="call ${isAnswered && 'over'}" d="M${from.x} ${from.y}L${end.x} ${end.y}"/>
+  return html`<g class="client"><path class="call ${(isAnswered || call?.isOrphaned) && 'over'}" d="M${from.x} ${from.y}L${end.x} ${end.y}"/>
     ${box}${errand && html`<g transform="translate(${tag.x} ${tag.y})">${tagOf(errand.event).markup}</g>`}</g>`;
 }
 

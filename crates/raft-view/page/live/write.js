@@ -90,8 +90,8 @@ export class WriteBox {
       .find((one) => one.node === id && (one.command?.key ?? key) === key);
     const isTold = request && cluster.history.moments.some(({ t }) => t === request.t);
     const outcome = failure
-      ? html`The write through n${id} failed: “${failure.message}”. It
-        ${failure.maybeApplied ? 'may still be' : 'was not'} applied.`
+      ? html`The write through n${id} failed: “${failure.message}”.
+        ${failure.maybeApplied ? 'Its client cannot know whether it takes effect' : 'It was not applied'}.`
       : html`n${id} has set ${quoted(key)} to ${quoted(value)}.`;
     const isCrowded = !isTold && !failure && cluster.backend.time === 'real';
     this.#report(html`${outcome} ${isCrowded && 'The cluster is too busy to follow a single write.'}`, id, from);

@@ -3,7 +3,7 @@
 /** @import {Command, EventOf} from '#model/format' */
 /** @import {History} from '#model/history' */
 /** @import {Server, World} from '#model/world' */
-import { countUntil } from '#model/sorted';
+import { between, countUntil } from '#model/sorted';
 
 /** @typedef {string | null} Value `null` if the key does not exist */
 /**
@@ -12,7 +12,8 @@ import { countUntil } from '#model/sorted';
  * @property {{index: number, value: Value}} [known] its value as of an index
  * @property {number} [since] earlier requests are not shown
  */
-/** @typedef {{request: EventOf<'request'>, response?: EventOf<'response'>}} Call */
+/** @typedef {{request: EventOf<'request'>, response?: EventOf<'response'>, isOrphaned?: boolean}} Call
+ * `isOrphaned` if its server has died before it responded */
 
 /** These operations never change a key. */
 const HARMLESS = new Set(['no-op', 'configuration', 'compact', 'quota', 'users', 'roster', 'grant', 'keep-alive']);
@@ -48,7 +49,7 @@ export function valueOn({ key, known }, server, world) {
 }
 
 /** Returns a key's last write up to a time. @param {Followed} followed @param {History} history @param {number} t */
-export function callAt({ key, since = -Infinity }, { clients }, t) {
+export function callAt({ key, since = -Infinity }, { clients, lanes }, t) {
   const count = countUntil(clients, t);
   /** @type {Call | undefined} */
   let call;
@@ -58,5 +59,9 @@ export function callAt({ key, since = -Infinity }, { clients }, t) {
     const isResponse = event.type === 'response' && event.node === call?.request.node && event.id === call.request.id;
     if (call && isResponse) call.response ??= event;
   }
-  return call && call.request.t > since ? call : undefined;
+  if (!call || call.request.t <= since) return undefined;
+
+  const phases = between(lanes.get(call.request.node) ?? [], call.request.t, t);
+  if (!call.response && phases.some(({ look }) => look === 'down')) call.isOrphaned = true;
+  return call;
 }

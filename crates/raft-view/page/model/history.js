@@ -115,6 +115,7 @@ export class History {
     if (this.#narrator.retract(event, this.world)) this.film.mark(event.t);
     const moment = this.#narrator.tell(event, before, this.world);
     if (moment) this.film.mark(moment.t);
+    for (const { t } of this.#narrator.tellFates(event, this.world)) this.film.mark(t);
     // Without a leader, a client retries many times a second.
     const isFutile = event.type === 'request' ? server.leader === undefined : 'error' in event;
     if (!moment && (isFutile || !NOTABLE.has(event.type))) return;

@@ -1,8 +1,11 @@
 // The playhead: where it is in a recording, and how it moves. It has no clock; the page tells it how much time passed.
 
 /** @import {Recording} from '#model/recording' */
+/** @import {Markup} from '#text/markup' */
 import { SECOND } from '#model/format';
 import { clamp, countUntil } from '#model/sorted';
+
+/** @typedef {{t: number, text: Markup}} Line a part of a lesson's text, and the time from which it is true */
 
 /** The fastest reading pace, in units of the film a second. A message then takes most of a second. */
 const MAX_PACE = 2.2;
@@ -13,10 +16,13 @@ const LONGEST_SENTENCE = 12;
 const LONGEST_STRETCH = 2;
 /** With reduced motion, the playhead jumps to the next sentence after so many seconds. */
 const SECONDS_PER_JUMP = 5;
-/** In seconds: a replay without sentences takes no longer. */
-const LONGEST_SILENT_REPLAY = 9;
+/** In seconds: the film between two lines of a lesson takes no longer, unless the first is still being read. */
+const LONGEST_LINE = 6;
 /** A step stops this far into a sentence's film, where its messages have left their sender. */
 const LEAD_IN = 0.7;
+
+/** @type {(text: Markup) => number} */
+const charactersOf = ({ source }) => source.replace(/<[^>]*>|\s+(?=\s)/g, '').length;
 
 export class Player {
   /** @type {'live' | 'playing' | 'paused'} */
@@ -25,14 +31,13 @@ export class Player {
   slowdown = 0;
   /** Whether to jump from sentence to sentence instead of moving. */
   jumps = false;
-  /** Whether the sentences are shown. Otherwise a replay does not wait for them to be read. */
-  isNarrated = true;
+  /** The text of a lesson, which then sets the pace in place of the sentences. @type {Line[] | undefined} */
+  lines;
   /** Whether the recording grows by itself. */
   isLive;
   /** Called for a step forward from the very end. */
   onStepBeyond = () => {};
   #t = 0;
-  #from = 0;
   /** Where playing ends. */
   #until = Infinity;
   /** Whether the playhead then stays there. */
@@ -74,7 +79,6 @@ export class Player {
   /** Plays a stretch, and then goes to the end unless it `holds`. @param {number} from @param {number} until */
   replay(from, until, holds = false) {
     [this.mode, this.#t, this.#until, this.#holds, this.#sinceJump] = ['playing', from, until, holds, 0];
-    this.#from = from;
   }
 
   toggle() {
@@ -108,7 +112,7 @@ export class Player {
   /** Moves the playhead, if it is playing. @param {number} seconds since the last call */
   advance(seconds) {
     if (this.mode !== 'playing') return;
-    if (!this.isNarrated) this.#t = this.#afterWatching(seconds);
+    if (this.lines) this.#t = this.#afterWatching(seconds, this.lines);
     else if (this.jumps) this.#jump(seconds);
     else this.#t = this.slowdown ? this.#afterSlowedTime(seconds) : this.#afterReading(seconds);
     const { film } = this.#recording.history;
@@ -118,13 +122,20 @@ export class Player {
     else this.goToEnd();
   }
 
-  /** @param {number} seconds */
-  #afterWatching(seconds) {
+  /** @param {number} seconds @param {Line[]} lines */
+  #afterWatching(seconds, lines) {
     if (this.jumps) return this.#until;
     const { film } = this.#recording.history;
-    const length = film.at(this.#until) - film.at(this.#from);
-    const pace = Math.max(MAX_PACE, length / LONGEST_SILENT_REPLAY);
-    return film.timeAt(film.at(this.t) + seconds * pace);
+    const next = countUntil(lines, this.t);
+    const line = lines[next - 1];
+    const length = film.at(lines[next]?.t ?? this.#until) - film.at(line.t);
+
+    // A line can be read before the next one appears.
+    const reading = next in lines ? charactersOf(line.text) * SECONDS_PER_CHARACTER : 0;
+    const watching = Math.min(length / MAX_PACE, LONGEST_LINE);
+    const pace = length / Math.max(reading, watching);
+    // Rounding must not take the playhead back before its line.
+    return length > 0 ? Math.max(this.t, film.timeAt(film.at(this.t) + seconds * pace)) : this.#until;
   }
 
   /** @param {number} seconds */
@@ -150,7 +161,7 @@ export class Player {
     const { moment } = this;
     const from = moment?.t ?? moments[next - 1]?.until ?? opening;
     const to = Math.min(moment?.until ?? moments[next]?.t ?? film.end, this.#until);
-    const characters = moment?.text.source.replace(/<[^>]*>|\s+(?=\s)/g, '').length ?? 80;
+    const characters = moment ? charactersOf(moment.text) : 80;
     const length = film.at(to) - film.at(from);
     const pace = clamp(
       length / (1 + characters * SECONDS_PER_CHARACTER),

@@ -17,7 +17,7 @@ import { initialProgress, progressAfter } from '#model/progress';
  * @property {string} [gap] why its events are missing at present
  * @property {Role} role
  * @property {string} [reason] of its last role change
- * @property {{t: number, reason: string}} [candidacy] when and why it last ceased to be a follower
+ * @property {{t: number}} [candidacy] when it last ceased to be a follower
  * @property {number} term
  * @property {number} [vote]
  * @property {number} [leader]
@@ -308,7 +308,7 @@ function changesByRole({ t, from, role, term, reason }, server) {
     term,
     reason,
     vote: term === server.term ? server.vote : undefined,
-    candidacy: from === 'follower' && role !== 'follower' ? { t, reason } : server.candidacy,
+    candidacy: from === 'follower' && role !== 'follower' ? { t } : server.candidacy,
     grants: role === 'leader' ? server.grants : [server.id],
     followers: role === 'leader' ? initialProgress(server, idsOf(server.members)) : new Map(),
     timer: role === 'leader' ? undefined : server.timer,

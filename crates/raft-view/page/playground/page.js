@@ -1,5 +1,6 @@
 // The playground: opens what the address names, and keeps the address current.
 
+/** @import {Excerpt} from '#playground/excerpts' */
 /** @import {Mutants} from '#playground/rules' */
 /** @import {Story} from '#stories/shelf' */
 /** @import {Part} from '#text/markup' */
@@ -11,6 +12,7 @@ import { Panel } from '#live/panel';
 import { CHALLENGE_START, CHALLENGES } from '#playground/challenges';
 import { Clock } from '#playground/clock';
 import { Engine } from '#playground/engine';
+import { offerCode } from '#playground/excerpts';
 import { LIMITS, parseLink, waitOf } from '#playground/link';
 import { ruleStories } from '#playground/rules';
 import { Simulation } from '#playground/simulation';
@@ -30,8 +32,9 @@ export async function openPlayground(view) {
   // The first lesson must not begin with a glimpse of everything else.
   element('view').classList.add('loading');
   addEventListener('hashchange', () => location.reload());
-  /** @type {{module: string, mutants: Mutants}} */
-  const { module, mutants } = JSON.parse(element('cluster').textContent);
+  /** @type {{module: string, mutants: Mutants, excerpts: Record<string, Excerpt>}} */
+  const { module, mutants, excerpts } = JSON.parse(element('cluster').textContent);
+  offerCode(view, excerpts);
   const engine = await Engine.load(module).catch((error) => {
     show('trouble', html`The playground needs a current browser with WebAssembly turned on: ${messageOf(error)}.`);
   });

@@ -1,31 +1,44 @@
 // Three stories that each take a safety rule away. They play the recording of a mutant up to the damage, and then run
 // the same actions on the real code. `xtask/playground/rules.toml` has those actions.
 
-/** @import {Event} from '#model/format' */
+/** @import {Body, Event, Role} from '#model/format' */
 /** @import {Simulation} from '#playground/simulation' */
 /** @import {Shelf} from '#stories/shelf' */
 /** @import {Stage} from '#stories/stage' */
 /** @import {Markup} from '#text/markup' */
 /** @import {Commentary} from '#text/narrator' */
 import { isGrant } from '#model/format';
+import { between } from '#model/sorted';
 import { LOST_ENTRY, TWO_LEADERS, tellDamage, tellLapses } from '#playground/damage';
 import { parseLink } from '#playground/link';
 import { nameOf } from '#stories/shelf';
-import { html } from '#text/markup';
+import { html, spaced } from '#text/markup';
 import { chip, quoted } from '#text/words';
 
 /** @typedef {Record<string, {link: string, events: Event[]}>} Mutants */
+/** @typedef {(event: Event) => boolean} Cue */
+/** @typedef {[cue: Cue, text: Markup][]} Passage each line is true from the next event on that fits its cue */
 /**
  * @typedef {object} Rule
  * @property {string} title
  * @property {string} mutant
  * @property {Markup} question
- * @property {{until: string, text: Markup}[]} chapters each plays up to a mark of the timeline, the last to the damage
- * @property {Markup} answer
+ * @property {{until: string, passage: Passage}[]} chapters each plays up to a mark of the timeline, the last to the damage
+ * @property {Passage} answer
+ * @property {string[]} code the excerpts of the source that hold the rule
  * @property {string} [startsAt] the mark at which the mutant's replay begins, if not the first
  * @property {string} repeatsFrom the same for the real code: the last mark before the rule makes a difference
  * @property {Commentary} [commentary] further sentences that differ without the rule
  */
+
+/** @type {(id: number, type: Event['type']) => Cue} */
+const does = (id, type) => (event) => event.node === id && event.type === type;
+/** @type {(id: number, role: Role) => Cue} */
+const becomes = (id, role) => (event) => event.node === id && event.type === 'role' && event.role === role;
+/** @type {(id: number, kind: Body['kind']) => Cue} */
+const sends = (id, kind) => (event) => event.node === id && event.type === 'send' && event.message.kind === kind;
+/** @type {(id: number) => Cue} */
+const dies = (id) => (event) => event.node === id && event.type === 'fault' && event.fault === 'kill';
 
 const A = quoted('A');
 
@@ -41,18 +54,37 @@ const RULES = [
     chapters: [
       {
         until: 'n1 leads term 1',
-        text: html`n1 and n3 cannot hear each other, and both become candidates in term 1. Only the request of n1
-          reaches n2. With the vote of n2 and its own, n1 wins. Next, n2 will crash and restart.`,
+        passage: [
+          [does(1, 'fault'), html`n1 and n3 cannot hear each other.`],
+          [becomes(3, 'candidate'), html`Both become candidates in term 1.`],
+          [sends(2, 'RequestVoteReply'), html`Only the request of n1 reaches n2, which votes for n1.`],
+          [becomes(1, 'leader'), html`With that vote and its own, n1 wins.`],
+        ],
       },
       {
         until: TWO_LEADERS,
-        text: html`n2 restarts, now in reach of n3, and has forgotten its vote. n3 asks again, and n2 votes a second time. Now n1 and n3 both
-          lead term 1. They can put different writes at the same index with the same term, and no server could see that
-          the logs differ.`,
+        passage: [
+          [dies(2), html`n2 crashes.`],
+          [does(2, 'state'), html`It restarts, now in reach of n3, and has forgotten its vote.`],
+          [sends(2, 'RequestVoteReply'), html`n3 asks again, and n2 votes a second time.`],
+          [
+            becomes(3, 'leader'),
+            html`Now n1 and n3 both lead term 1. They can put different writes at the same index with the same term, and no
+              server could see that the logs differ.`,
+          ],
+        ],
       },
     ],
-    answer: html`n2 crashes at the same moment, but finds its vote for n1 on its disk, and refuses n3. That is why a
-      vote is written to disk: “one vote in a term” must hold across a crash, or a term can have two leaders.`,
+    answer: [
+      [dies(2), html`n2 crashes at the same moment.`],
+      [does(2, 'state'), html`It restarts, and finds its vote for n1 on its disk.`],
+      [
+        sends(2, 'RequestVoteReply'),
+        html`So n2 denies n3 its vote. That is why a vote is written to disk: “one vote in a term” must hold across a crash,
+          or a term can have two leaders.`,
+      ],
+    ],
+    code: ['deny_second_vote', 'save_vote', 'await_disk'],
     commentary(event, { me, world }) {
       if (event.type === 'fault' && event.fault === 'kill')
         return { text: html`${me} is killed. Its vote was only in its memory.`, mark: `n${event.node} killed` };
@@ -75,19 +107,36 @@ const RULES = [
     chapters: [
       {
         until: 'n1 killed',
-        text: html`While n3 is down, a client sets ${quoted('x')} to ${A}. n1 and n2 are a majority, so ${A} is
-          committed, and the client gets its answer. Then n1 dies, before n2 learns of the commit. Next, n3 will return without ${A}, and time out
-          first.`,
+        passage: [
+          [does(1, 'request'), html`While n3 is down, a client sets ${quoted('x')} to ${A}.`],
+          [does(1, 'response'), html`n1 and n2 are a majority, so ${A} is committed, and n1 reports success.`],
+          [dies(1), html`Then n1 dies, before n2 learns of the commit.`],
+        ],
       },
       {
         until: LOST_ENTRY,
-        text: html`n2 votes for n3, although n3 lacks ${A}. The new leader makes the log of n2 equal to its own, which
-          overwrites ${A}. A write that the client saw succeed is lost.`,
+        passage: [
+          [becomes(3, 'pre-candidate'), html`n3 returns without ${A}, and times out first.`],
+          [sends(2, 'RequestVoteReply'), html`n2 votes for n3 all the same.`],
+          [
+            does(2, 'append'),
+            html`The new leader makes the log of n2 equal to its own, which overwrites ${A}. A write that the client saw succeed
+              is lost.`,
+          ],
+        ],
       },
     ],
-    answer: html`n2 refuses n3, wins the election itself, and copies ${A} to n3. That is why an outdated server cannot
-      become the leader: a committed entry is on a majority, and a candidate needs a majority. At least one server is in
-      both, and that server refuses.`,
+    answer: [
+      [becomes(3, 'pre-candidate'), html`n3 times out first again.`],
+      [sends(2, 'PreVoteReply'), html`n2 denies n3 even the pre-vote, which compares logs as a vote does.`],
+      [becomes(2, 'leader'), html`n2 wins the election itself.`],
+      [
+        does(3, 'append'),
+        html`n2 copies ${A} to n3. An outdated server cannot become the leader: a committed entry is on a majority, a candidate
+          needs a majority, and a server that is in both refuses.`,
+      ],
+    ],
+    code: ['compare_logs'],
   },
   {
     title: 'A hasty commit',
@@ -100,23 +149,49 @@ const RULES = [
     chapters: [
       {
         until: 'n3 killed',
-        text: html`n1 appends ${A} in term 1, and dies before another server has it. n3 wins term 2, appends an entry
-          at the same index, and dies too. The two entries conflict, and neither is committed.`,
+        passage: [
+          [does(1, 'request'), html`n1 appends ${A} in term 1.`],
+          [dies(1), html`n1 dies before another server has ${A}, and its client gets no answer.`],
+          [becomes(3, 'leader'), html`n3 wins term 2, and appends an entry at the same index.`],
+          [dies(3), html`n3 dies too. The two entries conflict, and neither is committed.`],
+        ],
       },
       {
         until: 'committed by counting',
-        text: html`n1 returns, wins term 3, and copies its old entry ${A} to n2. Two of three servers have ${A}, so n1
-          commits and applies it. Next, n1 will die before its entry of term 3 reaches n2.`,
+        passage: [
+          [does(1, 'state'), html`n1 returns.`],
+          [becomes(1, 'leader'), html`n1 wins term 3.`],
+          [does(2, 'append'), html`n1 copies its old entry ${A} to n2.`],
+          [does(1, 'commit'), html`Two of three servers have ${A}, so n1 commits and applies it.`],
+        ],
       },
       {
         until: LOST_ENTRY,
-        text: html`n3 returns. Its log ends in term 2, and that of n2 in term 1, so n2 rightly votes for n3. The new
-          leader overwrites ${A}, which n1 has already applied. A committed entry is lost.`,
+        passage: [
+          [dies(1), html`n1 dies before its entry of term 3 reaches n2.`],
+          [does(3, 'state'), html`n3 returns.`],
+          [
+            sends(2, 'RequestVoteReply'),
+            html`Its log ended in term 2, and that of n2 in term 1, so n2 rightly votes for n3.`,
+          ],
+          [
+            does(2, 'append'),
+            html`The new leader overwrites ${A}, which n1 has already applied. A committed entry is lost.`,
+          ],
+        ],
       },
     ],
-    answer: html`${A} is overwritten here too, but n1 never committed it, so nothing was promised. To commit ${A}, n1
-      needed an entry of term 3 on n2, which would then have refused n3. That is what the no-op is for: it gives each new
-      leader an entry of its own term at once.`,
+    answer: [
+      [does(2, 'append'), html`n1 copies ${A} to n2 again.`],
+      [
+        dies(1),
+        html`But n1 dies without having committed ${A}: that needed its no-op, an entry of term 3, on n2 as well. This is what
+          the no-op is for.`,
+      ],
+      [does(2, 'append'), html`n3 overwrites ${A} here too, but nothing was promised.`],
+      [does(3, 'commit'), html`Now n3 has committed its own log, so ${A} never takes effect.`],
+    ],
+    code: ['commit_own_term', 'begin_term'],
   },
 ];
 
@@ -146,8 +221,8 @@ async function tellRule(rule, { link, events }, simulation, stage) {
   for (const action of actions) simulation.run(action);
   const damage = cluster.history.moments.find(({ mark }) => mark === TWO_LEADERS || mark === LOST_ENTRY);
   if (damage) throw new Error(`the rule has not prevented the damage: ${damage.mark}`);
-  cluster.replayAndHold(begin(rule.repeatsFrom, stage), cluster.history.end);
-  return html`<strong>With the rule.</strong> ${rule.answer}`;
+  const stretch = { from: begin(rule.repeatsFrom, stage), until: cluster.history.end, code: rule.code };
+  return play('With the rule.', rule.answer, stretch, stage);
 }
 
 /** @param {Rule} rule @param {Event[]} events @param {Simulation} simulation @param {Stage} stage */
@@ -163,13 +238,34 @@ async function playMutant(rule, events, simulation, stage) {
 
   let from = begin(rule.startsAt, stage);
   stage.cluster.view.player.seek(from);
+  stage.lesson?.play([[from, rule.question]]);
   await stage.ask(rule.question, 'Play without the rule');
-  for (const [i, { text }] of chapters.entries()) {
-    stage.cluster.replayAndHold(from, ends[i]);
+  for (const [i, { passage }] of chapters.entries()) {
+    const text = play('Without the rule.', passage, { from, until: ends[i] }, stage);
+    await stage.ask(text, i + 1 in chapters ? 'Continue' : 'Play with the rule');
     from = ends[i];
-    const button = i + 1 in chapters ? 'Continue' : 'Play with the rule';
-    await stage.ask(html`<strong>Without the rule.</strong> ${text}`, button);
   }
+}
+
+/**
+ * Plays a stretch, and returns its text. A lesson tells that line by line; a story has the usual sentences for that.
+ * @param {string} heading
+ * @param {Passage} passage
+ * @param {{from: number, until: number, code?: string[]}} stretch
+ * @param {Stage} stage
+ */
+function play(heading, passage, { from, until, code }, { cluster, lesson }) {
+  /** @type {[t: number, text: Markup][]} */
+  const lines = [];
+  for (const [cue, text] of passage) {
+    const event = between(cluster.history.events, lines.at(-1)?.[0] ?? from, until).find(cue);
+    if (!event) throw new Error('the servers did not do what the text says');
+    lines.push([event.t, lines.length === 0 ? html`<strong>${heading}</strong> ${text}` : text]);
+  }
+  if (lesson) return lesson.play(lines, { code });
+
+  cluster.replayAndHold(from, until);
+  return spaced(lines.map(([, text]) => text));
 }
 
 /**

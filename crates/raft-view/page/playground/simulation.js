@@ -92,6 +92,7 @@ export class Simulation {
     // Every request is the reader's own, and hardly any virtual time may lie between two.
     this.#view.recording.clear({ commentary, tellsEveryRequest: true });
     Object.assign(this.#view, { picked: '', followed: undefined, undelivered: undefined, remark: undefined });
+    this.#view.player.lines = undefined;
     this.#clients.clear();
   }
 

@@ -1,5 +1,6 @@
 // The menu of stories, and the panel in which one is told. Stories need the fault controls.
 
+/** @import {Lesson} from '#course/lesson' */
 /** @import {Cluster} from '#live/cluster' */
 /** @import {Plot, Shelf, Story} from '#stories/shelf' */
 /** @import {Markup} from '#text/markup' */
@@ -7,7 +8,14 @@ import { attributeAt, element, isRepeated, show } from '#draw/dom';
 import { Stage } from '#stories/stage';
 import { html } from '#text/markup';
 
-/** @typedef {{story: Story, stage: Stage, outcome?: 'done' | 'failed'}} Telling */
+/** @typedef {{story: Story, stage: Stage, outcome?: 'done' | 'failed', hasShownCode?: boolean}} Telling */
+
+/** The button of a lesson that each key presses. */
+const KEYS = new Map([
+  ['ArrowRight', '.primary'],
+  ['ArrowLeft', '[data-story=back]'],
+  [' ', '[data-story=pause]'],
+]);
 
 /** @type {(choice: string, title: string) => Markup} */
 const minorButton = (choice, title) =>
@@ -37,14 +45,22 @@ export class Guide {
         (event) => isRepeated(event) || this.#choose(attributeAt(event, 'data-story')),
       );
     }
-    document.addEventListener('keydown', ({ key, altKey, metaKey, repeat }) => {
-      if (!this.current?.stage.lesson || altKey || metaKey || repeat) return;
-      const selector = new Map([
-        ['ArrowRight', '.primary'],
-        ['ArrowLeft', '[data-story=back]'],
-      ]).get(key);
-      if (selector) this.#choose(element('story').querySelector(selector)?.getAttribute('data-story') ?? undefined);
-    });
+    document.addEventListener('keydown', (event) => this.#press(event));
+  }
+
+  /** @param {KeyboardEvent} event */
+  #press(event) {
+    const { key, altKey, metaKey, repeat, target } = event;
+    const selector = KEYS.get(key);
+    if (!selector || !this.current?.stage.lesson || altKey || metaKey || repeat) return;
+    if (document.querySelector('dialog[open]')) return;
+    // Space presses a button that has the focus, except the main one, which still has it from starting the film.
+    const isOnButton = target instanceof Element && target.matches('button:not([data-story=skip]), [role=button]');
+    if (key === ' ' && isOnButton) return;
+
+    event.preventDefault();
+    const button = element('story').querySelector(selector);
+    if (button instanceof HTMLElement) button.click();
   }
 
   /** A fault or a write from elsewhere would spoil a story, but a challenge asks for them. */
@@ -55,9 +71,13 @@ export class Guide {
   /** @param {string | undefined} choice */
   #choose(choice) {
     const { current } = this;
+    const { player } = this.#cluster.view;
     if (choice === 'proceed') current?.stage.prompt.proceed?.();
     else if (choice === 'close') this.#close();
-    else if (choice === 'again' && current) this.open(current.story.name, current.stage.step);
+    else if (choice === 'pause') player.toggle();
+    else if (choice === 'skip') player.seek(current?.stage.lesson?.until ?? player.t);
+    else if (choice === 'again') current?.stage.lesson?.replay();
+    else if (choice === 'code' && current) current.hasShownCode = true;
     else if (choice === 'back' && current) this.#goBack(current);
     else if (choice !== undefined) this.open(choice);
   }
@@ -78,7 +98,6 @@ export class Guide {
     /** @type {Telling} */
     const current = { story, stage: new Stage(this.#cluster, step) };
     this.current = current;
-    this.#cluster.view.player.isNarrated = story.kind !== 'lesson';
 
     const waits = new Promise((resolve) => {
       current.stage.onWait = () => resolve(undefined);
@@ -97,7 +116,6 @@ export class Guide {
     this.current = undefined;
     view.pick('');
     view.followed = undefined;
-    view.player.isNarrated = true;
     view.player.goToEnd();
     if (!current) return;
 
@@ -118,7 +136,7 @@ export class Guide {
 
     const isFirst = current.story === this.#stories[0] && stage.step === 1;
     const others = stage.lesson
-      ? !isFirst && [minorButton('back', 'Back'), minorButton('again', 'Play again')]
+      ? [!isFirst && minorButton('back', 'Back'), this.#drawFilmButton(stage.lesson)]
       : minorButton('close', 'Close');
     const text = !stage.lesson && stage.prompt.text;
     show('story', html`<p>${text}</p><div class="row">${this.#drawMainButton(current)}${others}</div>`);
@@ -126,9 +144,9 @@ export class Guide {
 
   /** A lesson has the page to itself, and shows only what it has explained. */
   #drawLesson() {
-    const { story, stage } = this.current ?? {};
+    const { story, stage, outcome } = this.current ?? {};
     const lesson = stage?.lesson;
-    this.#cluster.view.caption = lesson && { text: stage.prompt.text, section: lesson.section };
+    this.#cluster.view.caption = lesson && (outcome === 'failed' ? { text: stage.prompt.text } : lesson.caption);
     element('view').classList.toggle('course', lesson !== undefined);
     element('view').dataset.hides = lesson?.hidden.join(' ') ?? '';
 
@@ -139,16 +157,28 @@ export class Guide {
     );
   }
 
+  /** A still picture has none. @param {Lesson} lesson */
+  #drawFilmButton({ lines, until, isShown }) {
+    if (until === lines[0]?.t) return undefined;
+    if (until !== undefined && isShown) return minorButton('again', 'Play again');
+    return minorButton('pause', this.#cluster.view.player.mode === 'paused' ? 'Play' : 'Pause');
+  }
+
   /** @param {Telling} telling */
-  #drawMainButton({ story, stage: { prompt }, outcome }) {
+  #drawMainButton({ story, stage: { prompt, lesson }, outcome, hasShownCode }) {
     /** @type {(choice: string, title: string) => Markup} */
     const button = (choice, title) =>
       html`<button type="button" class="primary" data-story="${choice}">${title}</button>`;
+    if (outcome === 'failed') return button(story.name, 'Start again');
+    // The next step must not hide a part of this one's text.
+    if (lesson && !lesson.isShown) return button('skip', 'Skip ahead');
+    if (outcome === 'done' && lesson?.code && !hasShownCode)
+      return html`<button type="button" class="primary" data-story="code" data-code="${lesson.code.join(' ')}">Show the code</button>`;
+
     const next = this.#stories[this.#stories.indexOf(story) + 1];
     if (outcome === 'done' && story.kind === 'challenge' && next?.kind !== 'challenge')
       return button('close', 'Free play');
     if (outcome === 'done') return next && button(next.name, `Next: ${next.title}`);
-    if (outcome === 'failed') return button(story.name, 'Start again');
     if (!prompt.proceed) return html`<button type="button" aria-disabled="true">Running…</button>`;
     return prompt.button && button('proceed', prompt.button);
   }

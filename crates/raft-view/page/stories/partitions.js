@@ -133,8 +133,8 @@ export async function repair(stage) {
   if (conflict) {
     cluster.replayAndHold(healed, conflict.t);
     await stage.ask(
-      html`After each rejection, the leader tries further back, until its log and that of ${stage.chip(old.id)} agree. It
-        sends what follows. So ${struckTile(stray)} is struck out. It was never committed, and no server has applied ${quoted('D')}.`,
+      html`The leader finds the last entry on which its log and that of ${stage.chip(old.id)} agree, and sends what
+        follows. So ${struckTile(stray)} is struck out. It was never committed, and no server has applied ${quoted('D')}.`,
       'Replace the entry',
     );
   }

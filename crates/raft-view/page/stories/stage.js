@@ -1,16 +1,15 @@
 // What a story can do: say something, wait for the reader, act on the cluster, and check what happened.
 
+/** @import {Lesson} from '#course/lesson' */
 /** @import {Cluster} from '#live/cluster' */
 /** @import {Action} from '#live/control' */
 /** @import {Server} from '#model/world' */
 /** @import {Markup} from '#text/markup' */
-/** @import {Section} from '#text/sources' */
 import { hasLinkFaults, linksBetween } from '#live/control';
 import { html } from '#text/markup';
 import { chip } from '#text/words';
 
 /** @typedef {{text: Markup, button?: string, proceed?: () => void, isOver?: () => boolean}} Prompt */
-/** @typedef {{section: Section, hidden: string[]}} Lesson `hidden` names the parts of the picture that are not explained yet */
 
 /** About a minute. Only a cluster in real trouble takes that long. */
 const PATIENCE_ROUNDS = 240;

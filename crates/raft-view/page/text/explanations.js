@@ -12,6 +12,7 @@ import { isIdle, lastIndex, runAt } from '#model/log';
 import { isOnItsWay, lossOf } from '#model/messages';
 import { between } from '#model/sorted';
 import { isDown, lookOf, votersOf } from '#model/world';
+import { codeOf } from '#text/code';
 import { IDLE_PURPOSE, purposeOf } from '#text/commands';
 import { html, listed } from '#text/markup';
 import { chip, configuration, duration, entries, quoted, tile } from '#text/words';
@@ -167,6 +168,7 @@ function explainMessage(message, { history, world, t: now }) {
   const { section, text } = meaningOf(body, world);
   return {
     section,
+    code: codeOf(message, history.messages),
     text: html`${body.kind} from ${chip(world.server(from))} to
       ${chip(world.server(to))}${body.term > 0 && ` in term ${body.term}`}, ${fate}. “${text}”
       ${ADDITIONS.get(body.kind.replace(/Reply$/, ''))}`,

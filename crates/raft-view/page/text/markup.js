@@ -28,5 +28,8 @@ export const html = (strings, ...parts) =>
 export const listed = (parts) =>
   html`${parts.map((part, i) => [i === 0 ? '' : i === parts.length - 1 ? ' and ' : ', ', part])}`;
 
+/** Joins texts with spaces. @type {(parts: Part[]) => Markup} */
+export const spaced = (parts) => html`${parts.map((part, i) => [i > 0 && ' ', part])}`;
+
 /** Joins the names of the classes that apply. @type {(...names: (string | false)[]) => string} */
 export const classes = (...names) => names.filter(Boolean).join(' ');

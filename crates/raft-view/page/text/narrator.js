@@ -5,7 +5,9 @@
 /** @import {Markup} from '#text/markup' */
 /** @import {Section} from '#text/sources' */
 import { MILLISECOND } from '#model/format';
+import { Writes } from '#model/writes';
 import { isTimeout, tellGone, tellRole, tellTimeout, tellVote } from '#text/elections';
+import { tellFate } from '#text/fates';
 import { tellFault, tellLoss, tellRestart } from '#text/faults';
 import { html } from '#text/markup';
 import {
@@ -24,6 +26,8 @@ import { chip, isOutdated } from '#text/words';
  * @typedef {object} Sentence
  * @property {Markup} text
  * @property {Section} [section]
+ * @property {string[]} [code] the excerpts of raft-core that have decided it
+ * @property {EventOf<'request'>} [request] the write whose fate it tells
  * @property {string} [logged] the server's own words
  * @property {string} [mark] its label in the timeline
  * @property {boolean} [isRoutine] whether a replay may end before it
@@ -65,6 +69,8 @@ export class Narrator {
   /** @type {Set<string>} */
   #told = new Set();
   #requests;
+  /** @type {Writes | undefined} */
+  #writes;
 
   /**
    * @param {number} start what happens at this time only describes the beginning
@@ -72,6 +78,7 @@ export class Narrator {
    */
   constructor(start, { commentary, tellsEveryRequest = false } = {}) {
     this.#requests = new Requests(tellsEveryRequest);
+    if (tellsEveryRequest) this.#writes = new Writes();
     this.#commentary = commentary;
     this.#start = start;
   }
@@ -131,8 +138,19 @@ export class Narrator {
     const last = this.moments.at(-1);
     if (last && sentence.replaces && sentence.replaces === last.replaces && event.t - last.t < AT_ONCE)
       this.moments.pop();
+    return this.#add(sentence, event.t);
+  }
+
+  /** Returns the moments about failed writes that an event adds after its own. @param {Event} event @param {World} world */
+  tellFates(event, world) {
+    const writes = this.#writes?.follow(event, world) ?? [];
+    return writes.map((write) => this.#add(tellFate(write, world), event.t));
+  }
+
+  /** @param {Sentence} sentence @param {number} t */
+  #add(sentence, t) {
     // Each sentence needs an instant of its own.
-    const moment = { ...sentence, t: Math.max(event.t, (this.moments.at(-1)?.t ?? -Infinity) + 1) };
+    const moment = { ...sentence, t: Math.max(t, (this.moments.at(-1)?.t ?? -Infinity) + 1) };
     this.moments.push(moment);
     return moment;
   }

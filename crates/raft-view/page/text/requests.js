@@ -102,9 +102,9 @@ export class Requests {
     const others = world.reachedBy(server).filter((id) => id !== node).length;
     const failure = { logged: `the client gets “${error}”`, once: `fails ${node} ${kind}` };
     if (world.reachesQuorum(server) || server.members.voters.length === 0)
-      return { ...failure, section: '§ 6.2', text: html`${me} fails the ${kind}.` };
+      return { ...failure, section: '§ 6.2', text: html`${me} answers the ${kind} with an error.` };
     const reach = others > 0 ? `only ${others} of the other voters` : 'no other voter';
-    const text = html`${me} fails the ${kind}. It reaches ${reach}, and a ${kind} is safe only with a majority,
+    const text = html`${me} answers the ${kind} with an error. It reaches ${reach}, and a ${kind} is safe only with a majority,
       ${quorum(server.members)}.`;
     return { ...failure, section: '§ 3.5', text };
   }

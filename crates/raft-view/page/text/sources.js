@@ -19,6 +19,7 @@ const SECTIONS = {
   '§ 4.3': ['Arbitrary configuration changes using joint consensus', '§ 6'],
   '§ 5.1': ['Snapshotting memory-based state machines', '§ 7'],
   '§ 6.2': ['Routing requests to the leader'],
+  '§ 6.3': ['Implementing linearizable semantics', '§ 8'],
   '§ 6.4': ['Processing read-only queries more efficiently', '§ 8'],
   '§ 9.6': ['Preventing disruptions when a server rejoins the cluster'],
   '§ 10.2.2': ['Batching and pipelining'],

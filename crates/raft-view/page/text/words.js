@@ -3,16 +3,19 @@
 /** @import {Body, Members, Position, Run} from '#model/format' */
 /** @import {Recording} from '#model/recording' */
 /** @import {Server, World} from '#model/world' */
-/** @import {Markup} from '#text/markup' */
 import { MILLISECOND, SECOND } from '#model/format';
 import { countOf, endOf } from '#model/log';
 import { lookOf, majorityOf } from '#model/world';
-import { classes, html, listed } from '#text/markup';
+import { classes, html, listed, Markup } from '#text/markup';
 
 /** Longer keys and values would push a sentence over the logs. */
 const MAX_QUOTED = 24;
 /** A simulator counts from 0; a clock that is past this counts from 1970. */
 const YEAR = 365 * 24 * 3600 * SECOND;
+
+/** These find what `chip` and `tile` have written. */
+const CHIPS = /<span class="[^"]*" data-server="(\d+)">n\d+<\/span>/g;
+const TILES = /<span class="[^"]*" data-entry="(\d+)@(\d+)">\d+<\/span>/g;
 
 /** Returns the class with the colour of a term. @type {(term: number) => string} */
 export const colour = (term) => `term-${term % 4}`;
@@ -29,14 +32,18 @@ export function tile(entry, world) {
   return html`<span class="${style}" data-entry="${entry.index}@${entry.term}">${entry.index}</span>`;
 }
 
-/** Whether a server or an entry in a text no longer looks as it does in a world. @param {Markup} text @param {World} world */
-export function isOutdated({ source }, world) {
-  const servers = [...source.matchAll(/data-server="(\d+)"/g)].map(([, id]) => chip(world.server(Number(id))));
-  const tiles = [...source.matchAll(/data-entry="(\d+)@(\d+)"/g)].map(([, index, term]) =>
-    tile({ index: Number(index), term: Number(term) }, world),
+/** Returns a text in which servers and entries look as they do in a world. @param {Markup} text @param {World} world */
+export function redrawn({ source }, world) {
+  const withServers = source.replace(CHIPS, (_, id) => chip(world.server(Number(id))).source);
+  const withEntries = withServers.replace(
+    TILES,
+    (_, index, term) => tile({ index: Number(index), term: Number(term) }, world).source,
   );
-  return [...servers, ...tiles].some((current) => !source.includes(current.source));
+  return new Markup(withEntries);
 }
+
+/** Whether a server or an entry in a text no longer looks as it does in a world. @param {Markup} text @param {World} world */
+export const isOutdated = (text, world) => redrawn(text, world).source !== text.source;
 
 /** Returns "n1, n2 and n3". @type {(ids: number[], world: World) => Markup} */
 export const chips = (ids, world) => listed(ids.map((id) => chip(world.server(id))));

@@ -9,14 +9,14 @@ use base64::engine::general_purpose::STANDARD;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use raftd_playground::Experiment;
-use serde_json::{Value, json};
+use serde_json::{Map, Value};
 
 fn main() -> Result<()> {
     let arguments: Vec<String> = env::args().skip(1).collect();
     let output = match arguments.as_slice() {
         [command, setup, actions] if command == "record" => record(setup, actions)?,
-        [command, module, mutants] if command == "page" => page(module, mutants)?,
-        _ => bail!("usage: playground record SETUP ACTION,ACTION.. | playground page MODULE.wasm MUTANTS.json"),
+        [command, module, contents] if command == "page" => page(module, contents)?,
+        _ => bail!("usage: playground record SETUP ACTION,ACTION.. | playground page MODULE.wasm CONTENTS.json"),
     };
     Ok(stdout().write_all(output.as_bytes())?)
 }
@@ -30,11 +30,13 @@ fn record(setup: &str, actions: &str) -> Result<String> {
     Ok(serde_json::to_string(&experiment.report().events)?)
 }
 
-/// Returns the page with these two files in it.
-fn page(module: &str, mutants: &str) -> Result<String> {
+/// Returns the page with the module and the fields of the JSON object `contents` in it.
+fn page(module: &str, contents: &str) -> Result<String> {
     let read = |path| fs::read(path).with_context(|| format!("cannot read {path}"));
     let mut compressed = GzEncoder::new(Vec::new(), Compression::best());
     compressed.write_all(&read(module)?)?;
-    let mutants: Value = serde_json::from_slice(&read(mutants)?)?;
-    Ok(raft_view::playground_page(&json!({ "module": STANDARD.encode(compressed.finish()?), "mutants": mutants })))
+
+    let mut cluster: Map<String, Value> = serde_json::from_slice(&read(contents)?)?;
+    cluster.insert("module".to_owned(), STANDARD.encode(compressed.finish()?).into());
+    Ok(raft_view::playground_page(&cluster.into()))
 }

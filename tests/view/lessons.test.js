@@ -1,0 +1,151 @@
+// Every frame of every lesson, the fates of writes, and the code that the playground shows, without a browser.
+
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { course } from '../../crates/raft-view/page/course/lessons.js';
+import { ruleStories } from '../../crates/raft-view/page/playground/rules.js';
+import { Stage } from '../../crates/raft-view/page/stories/stage.js';
+import { codeOf } from '../../crates/raft-view/page/text/code.js';
+import { wordsOf } from './support/claims.js';
+import { examineCaption, Frame, LESSON_CLAIMS } from './support/lesson-claims.js';
+import { clusterOf, excerpts, mutants } from './support/playground.js';
+
+const FRAME_SECONDS = 1 / 30;
+/** No reader waits for a longer film. */
+const MAX_FILM_SECONDS = 20;
+
+/** Plays the course, and calls `visit` at the beginning of each step. */
+async function playCourse(visit) {
+  const cluster = await clusterOf('#seed=1');
+  const { stories } = course(cluster.backend, ruleStories(cluster.backend, mutants));
+  for (const { title, plot } of stories) {
+    const stage = new Stage(cluster, 1);
+    const step = (isLast) =>
+      visit({ lesson: stage.lesson, view: cluster.view, isLast, name: `${title}, step ${stage.step}` });
+    // Nobody has to press the button. An error of the visit ends the lesson.
+    stage.wait = async () => step(false);
+    stage.advance(await plot(stage));
+    step(true);
+  }
+}
+
+/** Returns the times of a step's frames as the player shows them, and those of its events, at which a reader may pause. */
+function framesOf({ lesson, view: { player, recording }, name }) {
+  const times = [player.t];
+  while (player.mode === 'playing') {
+    assert.ok(times.length * FRAME_SECONDS < MAX_FILM_SECONDS, `the film of ${name} is too long`);
+    player.advance(FRAME_SECONDS);
+    times.push(player.t);
+  }
+  assert.ok(lesson.isShown, name);
+
+  const events = recording.history.events.filter(({ t }) => times[0] <= t && t <= player.t);
+  return [...new Set([...times, ...events.map(({ t }) => t)])];
+}
+
+test('every sentence of a lesson is true in every frame that shows it', async (t) => {
+  const made = new Set();
+  const untruths = new Set();
+  let count = 0;
+  await playCourse((step) => {
+    const times = framesOf(step);
+    for (const time of times) {
+      step.view.player.seek(time);
+      const { claims, faults } = examineCaption(step.lesson.caption, new Frame(step.view, times[0], time));
+      count++;
+      for (const claim of claims) made.add(claim);
+      for (const fault of faults) untruths.add(`${step.name}: ${fault}`);
+    }
+  });
+
+  t.diagnostic(`${count} frames, with ${made.size} kinds of claims`);
+  assert.equal(untruths.size, 0, [...untruths].join('\n'));
+  const unused = LESSON_CLAIMS.filter((claim) => !made.has(claim)).map(({ form }) => form);
+  assert.deepEqual(unused, []);
+});
+
+test('each line of a lesson is found to be false if it appears at the start of its film', async () => {
+  const unnoticed = [];
+  await playCourse((step) => {
+    const { lesson, view } = step;
+    const [first, ...later] = lesson.lines;
+    for (const line of later) {
+      lesson.lines = [first, { ...line, t: first.t }];
+      view.player.seek(first.t);
+      const { faults } = examineCaption(lesson.caption, new Frame(view, first.t, first.t));
+      if (faults.length === 0) unnoticed.push(`${step.name}: ${line.text.source}`);
+    }
+  });
+  assert.deepEqual(unnoticed, []);
+});
+
+test('each lesson ends in code, and the course shows the lines that grant a vote and commit an entry', async () => {
+  const lastMarks = [];
+  await playCourse(({ lesson: { code = [] }, isLast, name }) => {
+    for (const excerpt of code) assert.ok(excerpt in excerpts, `${name}: ${excerpt}`);
+    if (!isLast) return;
+    assert.ok(code.length > 0, name);
+    lastMarks.push(...excerpts[code[0]].lines.map(({ text, note }) => `${text.trim()} ${note}`));
+  });
+
+  assert.match(lastMarks.join('\n'), /^shared\.vote_for\(.* This line grants the vote\.$/m);
+  assert.match(lastMarks.join('\n'), /^shared\.advance_commit\(.* This line commits the entry\.$/m);
+});
+
+test('the fate of a write is told, however its client has failed', async () => {
+  const lonely = 'crash:2,crash:3,set:1:x:B,wait:1000';
+  for (const [actions, ...expected] of [
+    [`${lonely},restart:2`, /an error.*may yet take effect/, /an error.*has taken effect/],
+    ['set:1:x:B,wait:1,crash:1', /no answer.*may yet take effect/, /no answer.*has taken effect/],
+    ['set:1:x:B,wait:1,pause:1', /no answer.*has taken effect/],
+    ['cut:1-2:1-3,set:1:x:B,wait:1,crash:1', /no answer.*may yet take effect/, /no answer.*never takes effect/],
+    ['cut:1-2:2-3,set:2:x:B', /an error.*no leader has appended it so far/],
+    ['cut:1-2:2-3,set:2:x:B,set:1:x:B', /an error.*no leader has appended it so far/],
+    ['crash:1,crash:3,wait:500,set:2:x:B', /an error.*has reached no log/],
+    ['set:2:x:B'],
+  ]) {
+    const { moments } = (await clusterOf(`#seed=1&do=timeout:1,wait:400,${actions},wait:3000`)).history;
+    const fates = moments.filter(({ request }) => request).map(({ text }) => wordsOf(text.source));
+    assert.equal(fates.length, expected.length, `${actions}: ${fates}`);
+    for (const [i, fate] of fates.entries()) assert.match(fate, expected[i]);
+  }
+});
+
+test('the page asks for each excerpt, and each message of raft-core has one', async () => {
+  const page = new URL('../../crates/raft-view/page/', import.meta.url);
+  const scripts = readdirSync(page, { recursive: true }).filter((name) => name.endsWith('.js'));
+  const sources = scripts.map((name) => readFileSync(new URL(name, page), 'utf8')).join('');
+  assert.deepEqual(
+    Object.keys(excerpts).filter((name) => !sources.includes(`'${name}'`)),
+    [],
+  );
+
+  const snapshot = 'crash:3,set:1:x:1,wait:50,snapshot:1,wait:50,restart:3,wait:300';
+  const partition = 'cut:2-1:2-3,wait:200,heal,wait:500';
+  const actions = `timeout:1,wait:50,timeout:2,wait:50,get:2:x,set:2:x:0,${snapshot},transfer:2,wait:50,${partition}`;
+  const { messages } = (await clusterOf(`#seed=1&do=${actions}`)).history;
+  const decided = messages.map((message) => {
+    const functions = codeOf(message, messages)?.map((name) => excerpts[name].function);
+    return `${message.body.kind}: ${functions?.join(', ') ?? 'none'}`;
+  });
+  assert.deepEqual([...new Set(decided)].sort(), [
+    'AppendEntries: send_append',
+    'AppendEntriesReply: acknowledge',
+    'AppendEntriesReply: handle_append_entries',
+    'Forward: none',
+    'ForwardReply: none',
+    'Heartbeat: send_heartbeats',
+    'HeartbeatReply: handle_heartbeat',
+    'InstallSnapshot: send_chunk',
+    'InstallSnapshotReply: handle_chunk_stored',
+    'PreVote: become_pre_candidate',
+    'PreVoteReply: handle_pre_vote',
+    'PreVoteReply: handle_pre_vote, decide_by_log',
+    'ReadIndex: send_read_index',
+    'ReadIndexReply: answer',
+    'RequestVote: become_candidate',
+    'RequestVoteReply: handle_request_vote, decide_by_log',
+    'TimeoutNow: send_timeout_now_if_caught_up',
+  ]);
+});
