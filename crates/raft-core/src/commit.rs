@@ -27,11 +27,13 @@ pub(crate) fn advance_commit(shared: &mut Shared, leader: &mut Leader) -> Next {
         // Only what is on disk counts, on the leader too: a crash must not take an entry away from the majority.
         let own = shared.durability.durable_index();
         let Some(held) = leader.reached_by_quorum(shared, own, |progress| progress.matched) else { return Next::Stay };
+
         // §3.6.2: only entries of the leader's own term are committed by counting, and earlier ones with them. The
         // entries from the no-op on are exactly those of its own term.
         if held < leader.first_index_of_term {
             return Next::Stay;
         }
+
         if held > shared.commit_index() {
             shared.advance_commit(held);
             note_uninformed(shared, leader);

@@ -184,8 +184,10 @@ pub(crate) fn handle_request_vote(shared: &mut Shared, role: &mut Role, from: Pe
     } else {
         decide_by_log(shared, last_log)
     };
+
     if verdict.is_vote() {
         shared.vote_for(from.id, from.disk);
+
         match role {
             // §3.4: granting a vote resets the election timeout.
             Role::Follower(follower) => follower.election_deadline = shared.random_election_deadline(),

@@ -243,10 +243,12 @@ fn store(shared: &mut Shared, mut entries: Vec<Entry>) {
     let is_held = |entry: &&Entry| shared.log.compare(entry.position) == Comparison::Held;
     let held = entries.iter().take_while(is_held).count();
     entries.drain(..held);
+
     let Some(first) = entries.first() else { return };
     if first.position.index <= shared.log.last_index() {
         shared.truncate_from(first.position.index);
     }
+
     shared.append(entries);
 }
 
