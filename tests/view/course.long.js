@@ -42,7 +42,7 @@ const IDEAS = [
   [/both lead term 1/, /(leader, term 1.*){2}/],
   [/vote is written to disk/, /voted n1.*n3, candidate/],
   [/write that the client saw succeed is lost/, /n3, leader.*client, got ok.*n2, entry 2, term 2/],
-  [/outdated server cannot become the leader/, /n2, leader.*n3, entry 2, term 1, x=A/],
+  [/outdated server cannot become the leader/, /n2, leader[^;]*x=A;n3[^;]*x=A;.*n3, entry 2, term 1, x=A/],
   [/A committed entry is lost/, /n1, entry 2, term 1, x=A, committed.*n2, entry 2, term 2/],
   [/has taken effect, although/, /leader[^;]*x=B.*client, no answer/],
   [/no server has got beyond the pre-vote/, /^(?!.*leader)/],

@@ -155,6 +155,7 @@ export const LESSON_CLAIMS = compile({
   '^A write that the client saw succeed is lost': (f) =>
     f.isAnswered() && !f.call().response.error && !f.holders('A').includes(f.world.leader()),
   '^S denies S even the pre-vote': (f, s, to) => f.replied(s, 'PreVoteReply', 'log_behind', to),
+  '^Both apply V': (f, value) => [2, 3].every((id) => f.value(f.n(id)) === value),
   '^S copies (?:its old entry )?V to S': (f, s, value, to) => f.holders(value).includes(s) && f.appended(to, value),
 
   // Safe commits.

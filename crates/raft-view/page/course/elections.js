@@ -174,7 +174,7 @@ export async function terms(lesson) {
         html`${stage.chip(won.node)} times out first, and wins term ${won.term}. The loser becomes its follower.`,
       ],
     ],
-    { code: ['draw_timeout', 'compare_terms'] },
+    { code: ['draw_timeout'] },
   );
 }
 

@@ -39,6 +39,8 @@ const becomes = (id, role) => (event) => event.node === id && event.type === 'ro
 const sends = (id, kind) => (event) => event.node === id && event.type === 'send' && event.message.kind === kind;
 /** @type {(id: number) => Cue} */
 const dies = (id) => (event) => event.node === id && event.type === 'fault' && event.fault === 'kill';
+/** @type {(id: number, index: number) => Cue} */
+const applies = (id, index) => (event) => event.node === id && event.type === 'apply' && event.index >= index;
 
 const A = quoted('A');
 
@@ -130,9 +132,10 @@ const RULES = [
       [becomes(3, 'pre-candidate'), html`n3 times out first again.`],
       [sends(2, 'PreVoteReply'), html`n2 denies n3 even the pre-vote, which compares logs as a vote does.`],
       [becomes(2, 'leader'), html`n2 wins the election itself.`],
+      [does(3, 'append'), html`n2 copies ${A} to n3.`],
       [
-        does(3, 'append'),
-        html`n2 copies ${A} to n3. An outdated server cannot become the leader: a committed entry is on a majority, a candidate
+        applies(3, 2),
+        html`Both apply ${A}. An outdated server cannot become the leader: a committed entry is on a majority, a candidate
           needs a majority, and a server that is in both refuses.`,
       ],
     ],
