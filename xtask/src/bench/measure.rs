@@ -88,8 +88,8 @@ impl Effort {
             short: Window::new(300, 1_000),
             medium: Window::new(300, 2_000),
             long: Window::new(1_000, 10_000),
-            // A new cluster has about filled its history at its second snapshot, so that later cycles are alike.
-            cycle: Window { warm_up_ms: 0, length_ms: 1_000, after_snapshots: Some(2) },
+            // A new cluster fills its history until its second snapshot, and its log grows until the fourth. Later cycles are alike.
+            cycle: Window { warm_up_ms: 0, length_ms: 1_000, after_snapshots: Some(4) },
             rest: Duration::from_secs(15),
             divisor: 1,
         }

@@ -167,7 +167,7 @@ fn windows(section: &Section) -> Option<Block> {
     let lengths: Vec<String> = System::ALL.into_iter().filter_map(length).collect();
     Some(Block::Text(format!(
         "These windows lasted {}. raftd's is a whole cycle: it begins when a node has completed\n\
-         {} snapshots, which gives the history time to fill, and ends when it has completed {} more.",
+         {} snapshots, when its history and its log have stopped growing, and ends when it has completed {} more.",
         lengths.join(", "),
         figure(System::Raftd, "after_snapshots")?,
         figure(System::Raftd, "snapshots")?,
