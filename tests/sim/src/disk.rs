@@ -141,6 +141,15 @@ pub(crate) fn lose_partial_blocks(disk: &MemDisk, mut is_lost: impl FnMut() -> b
     disk.lose_partial_blocks(|name, _| names.iter().any(|sound| sound == name) && is_lost());
 }
 
+/// The contents of the log's segments, in order.
+pub(crate) fn segments(disk: &MemDisk) -> Vec<Vec<u8>> {
+    let mut names = disk.list().unwrap_or_default();
+    names.retain(|name| name.starts_with("log-") && !name.contains(".tmp"));
+    names.sort();
+
+    names.iter().filter_map(|name| disk.contents(name)).collect()
+}
+
 /// Whether the batches of this segment begin at blocks.
 pub(crate) fn is_in_blocks(segment: &[u8]) -> bool {
     matches!(segment.get(8), Some(2 | 4))

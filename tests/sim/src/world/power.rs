@@ -11,7 +11,7 @@ use super::rot::HARD_STATE;
 use super::{Event, World};
 use crate::checkers::Violation;
 use crate::coverage::Count;
-use crate::disk::{Misdirected, SimDisk, is_in_blocks, is_reused, lose_partial_blocks};
+use crate::disk::{Misdirected, SimDisk, is_in_blocks, is_reused, lose_partial_blocks, segments};
 use crate::node::{Ambush, DiskState, KvServer, Process};
 use crate::random::Random;
 use crate::scenario::LATEST_LEVEL;
@@ -48,7 +48,10 @@ impl World {
             self.fail_disk_after(node, calls);
         }
 
+        // Recovery overwrites the old sectors that show it.
         let machine = self.node(node);
+        let ends_in_reused_file = segments(&machine.disk).last().is_some_and(|last| is_reused(last));
+
         let disk = SimDisk::new(machine.disk.clone(), misdirected.clone()).with_times(machine.file_times.clone());
         let recovered = self.start_server(node, &disk, seed);
 
@@ -62,6 +65,7 @@ impl World {
                 if may_be_interrupted {
                     self.node(node).disk.heal();
                 }
+                self.coverage.add(Count::ReusedFile, ends_in_reused_file.into());
                 self.begin_process(node, recovered, disk);
             }
             Err(error) => self.note_refused_start(node, &error),
@@ -219,14 +223,8 @@ impl World {
 
     /// Counts what a recovery has read.
     fn note_segments(&mut self, node: usize) {
-        let disk = &self.node(node).disk;
-        let segments: Vec<Vec<u8>> = {
-            use raft_storage::Disk as _;
-            let mut names = disk.list().unwrap_or_default();
-            names.retain(|name| name.starts_with("log-") && !name.contains(".tmp"));
-            names.sort();
-            names.iter().filter_map(|name| disk.contents(name)).collect()
-        };
+        let segments = segments(&self.node(node).disk);
+
         // A batch begins with its segment's ID, which is also in the header of the segment.
         let begins_batch = |bytes: &Vec<u8>| {
             let first_at = if is_in_blocks(bytes) { 4096 } else { 512 };
@@ -234,9 +232,6 @@ impl World {
         };
         if segments.iter().any(|segment| is_in_blocks(segment)) {
             self.coverage.count(Count::Blocks);
-        }
-        if segments.last().is_some_and(|last| is_reused(last)) {
-            self.coverage.count(Count::ReusedFile);
         }
         if segments.len() > 1 {
             self.coverage.count(Count::SeveralSegments);
