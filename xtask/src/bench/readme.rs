@@ -4,7 +4,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 
-use super::loads::{SATURATED, SINGLE};
+use super::loads::{BUSY, SATURATED, SINGLE};
 use super::part::Part;
 use super::results::{ONLY_STEP, Results};
 use super::system::System;
@@ -16,10 +16,12 @@ const END: &str = "<!-- ..to here. -->\n";
 /// The label of a row, and where its figure is stored.
 type Headline = (&'static str, Part, u64, &'static str, Unit);
 
-const HEADLINES: [Headline; 7] = [
+const HEADLINES: [Headline; 9] = [
     ("sustained durable writes per second, 1,024 in flight", Part::Put, SATURATED, "ops_per_s", Unit::WHOLE),
     ("peak memory of a node during those writes, MiB", Part::Put, SATURATED, "servers.peak_resident_bytes", Unit::MIB),
     ("median latency of a single write, ms", Part::Put, SINGLE, "p50_us", Unit::THOUSANDS),
+    ("sustained writes of 16 KB per second", Part::LargeValues, BUSY, "ops_per_s", Unit::WHOLE),
+    ("bytes to all three disks for each of those", Part::LargeValues, BUSY, "servers.disk_bytes_per_op", Unit::WHOLE),
     ("linearizable reads per second, 1,024 in flight", Part::Get, SATURATED, "ops_per_s", Unit::WHOLE),
     ("puts per second through the etcd API", Part::EtcdApi, ONLY_STEP, "put.ops_per_s", Unit::WHOLE),
     ("`SET`s per second from 50 Redis clients", Part::RedisReplicated, SINGLE, "ops_per_s", Unit::WHOLE),
@@ -63,8 +65,8 @@ fn summary(results: &Results) -> Option<String> {
     let valkey = format!("Valkey {}, synced on two nodes", run.versions.get(System::Valkey.title())?);
     let table = markdown(&["three nodes", "raftd", &etcd, &valkey], rows.into_iter());
     Some(format!(
-        "\n{table}\n\nThese figures are from one run, with values of 128 bytes. The nodes and the load generator shared one disk and \
-         {}.\n{}\n\n",
+        "\n{table}\n\nThese figures are from one run, with values of 128 bytes unless a row names another size. The nodes and the \
+         load generator shared one disk and {}.\n{}\n\n",
         run.machine,
         run.describe_build()
     ))
