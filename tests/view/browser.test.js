@@ -260,7 +260,7 @@ describe('the page', NEEDS_BROWSER, () => {
       await cluster.raftctl(['role', 'grant', 'readers', 'read', '--prefix', 'app/']);
       await cluster.raftctl(['user', 'add', 'ana'], { RAFTCTL_NEW_PASSWORD: PASSWORD });
       await cluster.raftctl(['user', 'grant', 'ana', 'readers']);
-      await cluster.raftctl(['auth', 'enable'], { RAFTCTL_NEW_PASSWORD: 'password of root' });
+      await cluster.enableUsers('password of root');
     });
 
     test('asks for a password, and offers no write to a user who may only read', async (t) => {

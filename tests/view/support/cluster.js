@@ -4,6 +4,7 @@ import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
 const root = path.resolve(import.meta.dirname, '../../..');
@@ -62,6 +63,18 @@ export class Cluster {
         // `status` gives a node only a second, whatever the timeout.
         if (error.code !== UNAVAILABLE || attempt === 10) throw error;
       }
+    }
+  }
+
+  /** A node that has just restarted refuses this until it has reached all its peers. */
+  async enableUsers(rootPassword) {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await this.raftctl(['auth', 'enable'], { RAFTCTL_NEW_PASSWORD: rootPassword });
+      } catch (error) {
+        if (!error.stderr?.includes('has not been reached') || attempt === 600) throw error;
+      }
+      await sleep(50);
     }
   }
 
