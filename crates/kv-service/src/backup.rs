@@ -9,34 +9,34 @@ use crate::cluster::cursor;
 use crate::context::Context;
 use crate::log_copy;
 use crate::reads::request_read;
-use crate::request::{ClientRequest, PendingRead, Waiting};
+use crate::request::{PendingRead, PendingRequest, Waiting};
 
 /// Asks the node for a piece.
-pub(crate) fn request_part(mut request: ClientRequest, part: BackupPart, context: &mut Context<'_, '_>) {
+pub(crate) fn request_part(mut request: Box<PendingRequest>, part: BackupPart, context: &mut Context<'_, '_>) {
     match part {
         BackupPart::Begin { consistency } => {
             request.read = Some(PendingRead::Backup);
             request_read(request, consistency, context.node);
         }
         BackupPart::First { covers } => request_start(request, Some(LogIndex(covers)), context),
-        BackupPart::Next(place) => context.node.continue_copy(context.now, Waiting::Client(request), cursor(place)),
+        BackupPart::Next(place) => context.node.continue_copy(context.now, Waiting::client(request), cursor(place)),
     }
 }
 
 /// Asks the node for the first piece.
-pub(crate) fn request_start(mut request: ClientRequest, covers: Option<LogIndex>, context: &mut Context<'_, '_>) {
+pub(crate) fn request_start(mut request: Box<PendingRequest>, covers: Option<LogIndex>, context: &mut Context<'_, '_>) {
     // If the answer is a piece, it is of the snapshot that is the latest now.
     let label = context.node.snapshot().map(log_copy::label).map(Box::new);
     request.read = Some(PendingRead::BackupStart { preface_bytes: None, label });
-    context.node.copy_state(context.now, Waiting::Client(request), covers);
+    context.node.copy_state(context.now, Waiting::client(request), covers);
 }
 
 /// Removes from `copy` what belongs to the preface. If nothing else is in it, this asks for the next piece and returns `None`.
 pub(crate) fn skip_preface(
-    mut request: ClientRequest,
+    mut request: Box<PendingRequest>,
     copy: &mut StateCopy,
     context: &mut Context<'_, '_>,
-) -> Option<ClientRequest> {
+) -> Option<Box<PendingRequest>> {
     let (Some(PendingRead::BackupStart { preface_bytes, .. }), StateCopy::Piece { data, next, .. }) =
         (&mut request.read, copy)
     else {
@@ -47,12 +47,12 @@ pub(crate) fn skip_preface(
     data.advance(skipped_bytes);
     *left_bytes -= skipped_bytes as u64;
     let Some(next) = next.filter(|_| data.is_empty()) else { return Some(request) };
-    context.node.continue_copy(context.now, Waiting::Client(request), next);
+    context.node.continue_copy(context.now, Waiting::client(request), next);
     None
 }
 
 /// The payload of the response: the first piece comes with the backup's label.
-pub(crate) fn payload(request: &ClientRequest, copy: &StateCopy) -> Bytes {
+pub(crate) fn payload(request: &PendingRequest, copy: &StateCopy) -> Bytes {
     match (&request.read, copy) {
         (Some(PendingRead::BackupStart { label: Some(label), .. }), StateCopy::Piece { .. }) => label.to_payload(),
         (_, _) => Bytes::new(),

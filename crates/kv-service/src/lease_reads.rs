@@ -12,7 +12,7 @@ use raft_core::Term;
 use crate::context::Context;
 use crate::latencies::Latencies;
 use crate::reads::{StoreReader, request_read};
-use crate::request::{ClientRequest, PendingRead};
+use crate::request::{PendingRead, PendingRequest};
 
 /// The number of keys that lease reads examine in one iteration. An iteration has at most a thousand requests, so this
 /// never affects reads of single keys.
@@ -28,14 +28,19 @@ pub(crate) struct LeaseReads {
 /// A result that is valid if the lease still is.
 #[derive(Debug)]
 struct LeaseRead {
-    request: ClientRequest,
+    request: Box<PendingRequest>,
     result: ReadResponse,
     term: Term,
 }
 
 impl LeaseReads {
     /// Reads the store if this node has a lease; otherwise the read becomes a linearizable one.
-    pub(crate) fn read(&mut self, request: ClientRequest, reader: StoreReader<'_>, context: &mut Context<'_, '_>) {
+    pub(crate) fn read(
+        &mut self,
+        request: Box<PendingRequest>,
+        reader: StoreReader<'_>,
+        context: &mut Context<'_, '_>,
+    ) {
         let term = context.node.use_lease(context.now).filter(|_| self.examined < MAX_KEYS_EXAMINED);
         // Taking the lease applies entries, which may revoke the right.
         let is_allowed = |read: &&PendingRead| context.store().auth().check(request.identity, read.right()).is_ok();

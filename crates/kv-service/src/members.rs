@@ -10,10 +10,10 @@ use crate::catch_up::CatchUp;
 use crate::cluster::{details, node_status, status_details};
 use crate::context::{Context, Node};
 use crate::redis_data;
-use crate::request::{ClientRequest, RequestId};
+use crate::request::{PendingRequest, RequestId};
 
 /// Replies with the members' addresses and feature levels if the client asked for details.
-pub(crate) fn reply(request: &ClientRequest, body: ResponseBody, context: &mut Context<'_, '_>) {
+pub(crate) fn reply(request: &PendingRequest, body: ResponseBody, context: &mut Context<'_, '_>) {
     let details = if request.options.details { details(context.node).to_payload() } else { Bytes::new() };
     context.reply_with(request.id, Ok(body), details);
 }

@@ -9,7 +9,7 @@ use crate::clients::Clients;
 use crate::context::{Context, Node};
 use crate::errors::rejection;
 use crate::pins::Pins;
-use crate::request::{ClientRequest, RequestState, Waiting};
+use crate::request::{PendingRequest, Waiting};
 use crate::slow_log::SlowLog;
 
 /// Whether this node has a state that local reads may see. A stale one will do, but not an empty store that only waits for
@@ -56,7 +56,7 @@ pub(crate) struct StoreReader<'a> {
 }
 
 impl StoreReader<'_> {
-    pub(crate) fn read(self, request: &ClientRequest, read: &AnyRead, context: &Context<'_, '_>) -> ReadResponse {
+    pub(crate) fn read(self, request: &PendingRequest, read: &AnyRead, context: &Context<'_, '_>) -> ReadResponse {
         let response = self.pins.read(read, context);
         self.clients.note_read(request.id.connection, response.visited);
         self.slow_log.note_read(request.arrival(), read, &response, context.now);
@@ -65,16 +65,16 @@ impl StoreReader<'_> {
 }
 
 /// Asks the node to confirm that its state is recent enough for a read.
-pub(crate) fn request_read(mut request: ClientRequest, consistency: Consistency, node: &mut Node<'_>) {
-    let RequestState { deadline, early_deadline, .. } = *request;
+pub(crate) fn request_read(mut request: Box<PendingRequest>, consistency: Consistency, node: &mut Node<'_>) {
+    let PendingRequest { deadline, early_deadline, .. } = *request;
     let seen = match consistency {
         // Without a valid lease, a lease read is linearizable.
-        Consistency::Linearizable | Consistency::Lease => return node.read(Waiting::Client(request), deadline),
+        Consistency::Linearizable | Consistency::Lease => return node.read(Waiting::client(request), deadline),
         Consistency::Local => Revision(0),
         Consistency::LocalFrom { revision } => revision,
     };
     request.seen = Some(seen);
-    node.read_local(Waiting::Client(request), seen.0, early_deadline);
+    node.read_local(Waiting::client(request), seen.0, early_deadline);
 }
 
 /// The error for a local read that would have gone back in time until its deadline.

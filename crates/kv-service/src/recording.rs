@@ -8,24 +8,24 @@ use raft_view::{Detail, Event, Kind, Request};
 
 use crate::cluster::node_status;
 use crate::context::Context;
-use crate::request::{ClientRequest, PendingRead, Waiting};
+use crate::request::{PendingRead, PendingRequest, Waiting};
 use crate::users::Users;
 
 /// What header and status cost, in events.
 const BASE_EFFORT: usize = 20;
 
 /// Takes a request for events. One that this version cannot read gets the bare status, as from a server that records none.
-pub(crate) fn request(mut request: ClientRequest, encoded: &[u8], context: &mut Context<'_, '_>) {
+pub(crate) fn request(mut request: Box<PendingRequest>, encoded: &[u8], context: &mut Context<'_, '_>) {
     let Some(wanted) = Request::from_payload(encoded) else {
         return context.reply(request.id, Ok(ResponseBody::NodeStatus(node_status(context.node))));
     };
     request.read = Some(PendingRead::Events(wanted));
-    context.node.defer(Waiting::Client(request));
+    context.node.defer(Waiting::client(request));
 }
 
 /// Replies with the events. Returns the effort.
 pub(crate) fn reply(
-    request: &ClientRequest,
+    request: &PendingRequest,
     mut wanted: Request,
     users: &mut Users,
     context: &mut Context<'_, '_>,

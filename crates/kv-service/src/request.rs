@@ -2,7 +2,6 @@
 
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::net::SocketAddr;
-use std::ops::{Deref, DerefMut};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -39,27 +38,19 @@ pub enum Waiting {
     Upkeep,
 }
 
-/// A client's request in progress. It moves through a dozen calls and queues, so one allocation costs less than the copies.
-#[derive(Debug)]
-pub struct ClientRequest(Box<RequestState>);
-
-impl Deref for ClientRequest {
-    type Target = RequestState;
-
-    fn deref(&self) -> &RequestState {
-        &self.0
+impl Waiting {
+    pub(crate) const fn client(request: Box<PendingRequest>) -> Self {
+        Self::Client(ClientRequest(request))
     }
 }
 
-impl DerefMut for ClientRequest {
-    fn deref_mut(&mut self) -> &mut RequestState {
-        &mut self.0
-    }
-}
-
-/// All that the service knows of a request.
+/// A client's request in progress.
 #[derive(Debug)]
-pub struct RequestState {
+pub struct ClientRequest(pub(crate) Box<PendingRequest>);
+
+/// All that the service knows of a request. It moves through a dozen calls and queues, so a box costs less than the copies.
+#[derive(Debug)]
+pub(crate) struct PendingRequest {
     pub(crate) id: RequestId,
     pub(crate) receipt: Receipt,
     pub(crate) deadline: Instant,
@@ -82,9 +73,9 @@ pub struct RequestState {
     pub(crate) waited: Waited,
 }
 
-impl ClientRequest {
+impl PendingRequest {
     /// A request that the service makes for itself.
-    pub(crate) fn of_service(now: Instant, purpose: PendingRead) -> Self {
+    pub(crate) fn of_service(now: Instant, purpose: PendingRead) -> Box<Self> {
         let (receipt, id) =
             (Receipt { operation: CallKind::Other, at: now }, RequestId { connection: ConnectionId(0), number: 0 });
 
@@ -93,9 +84,9 @@ impl ClientRequest {
         request
     }
 
-    pub(crate) fn new(receipt: Receipt, id: RequestId, timeout: Duration) -> Self {
+    pub(crate) fn new(receipt: Receipt, id: RequestId, timeout: Duration) -> Box<Self> {
         let (deadline, early_deadline) = (receipt.at.after(timeout), receipt.at.after(timeout * 9 / 10));
-        Self(Box::new(RequestState {
+        Box::new(Self {
             id,
             receipt,
             deadline,
@@ -108,7 +99,7 @@ impl ClientRequest {
             origin: None,
             audit: Audit::default(),
             waited: Waited::default(),
-        }))
+        })
     }
 
     /// The client that has sent it, which for a gateway is not the connection's other end.

@@ -38,7 +38,7 @@ use crate::passwords::{DerivedKey, PasswordJob};
 use crate::pins::Pins;
 use crate::reads::OwnState;
 use crate::redis_lease::RedisLease;
-use crate::request::{ClientRequest, PendingRead, RequestId, Waiting};
+use crate::request::{ClientRequest, PendingRead, PendingRequest, RequestId, Waiting};
 use crate::settings::ServiceLimits;
 use crate::slow_log::SlowLog;
 use crate::transfers::Transfers;
@@ -268,7 +268,7 @@ impl Service<KvMachine> for ClientService {
 
         // Only what travels as a write can be malformed.
         let receipt = Receipt { operation: call.as_ref().map_or(CallKind::Write, CallKind::of), at: now };
-        let mut request = ClientRequest::new(receipt, id, timeout);
+        let mut request = PendingRequest::new(receipt, id, timeout);
         request.waited = self.slow_log.waited(now);
         self.clients.note_request(
             connection,
@@ -307,7 +307,9 @@ impl Service<KvMachine> for ClientService {
         node: &mut Node<'_>,
         replies: &mut Replies,
     ) {
-        let Waiting::Client(request) = waiter else { return self.maintenance.handle_answer(now, &answer) };
+        let Waiting::Client(ClientRequest(request)) = waiter else {
+            return self.maintenance.handle_answer(now, &answer);
+        };
         if let Some(PendingRead::Order(id)) = request.read {
             return self.orders.handle_answer(now, id, &answer);
         }
@@ -339,7 +341,7 @@ impl Service<KvMachine> for ClientService {
     }
 
     fn is_short(&self, waiter: &Waiting) -> bool {
-        let Waiting::Client(request) = waiter else { return true };
+        let Waiting::Client(ClientRequest(request)) = waiter else { return true };
         request.read.as_ref().is_none_or(PendingRead::is_short)
     }
 

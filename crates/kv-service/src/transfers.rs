@@ -12,7 +12,7 @@ use kv_store::protocol::{ApiCall, TransferPart, TransferRequest};
 use raft_core::Instant;
 use raft_node::ConnectionId;
 
-use crate::request::{ClientRequest, RequestId};
+use crate::request::{PendingRequest, RequestId};
 
 /// The most transfers of one node. Further clients read one part per round trip.
 const MAX_TRANSFERS: usize = 256;
@@ -36,7 +36,7 @@ struct Transfer {
     part: TransferPart,
     /// How many requests have arrived.
     requests: u64,
-    waiting: VecDeque<ClientRequest>,
+    waiting: VecDeque<Box<PendingRequest>>,
     /// The request that the node is working on.
     serving: Option<RequestId>,
     /// From when on the next request may be served.
@@ -57,7 +57,7 @@ impl Transfer {
 
 impl Transfers {
     /// Queues a request behind the earlier ones of its transfer.
-    pub(crate) fn add(&mut self, request: ClientRequest, wanted: TransferRequest, now: Instant) {
+    pub(crate) fn add(&mut self, request: Box<PendingRequest>, wanted: TransferRequest, now: Instant) {
         let TransferRequest { id, first, ordinal } = wanted;
         let key = (request.id.connection, id);
         if ordinal == 0 {
@@ -89,7 +89,7 @@ impl Transfers {
     }
 
     /// Returns a request whose turn has come, and the ordinary call for its part.
-    pub(crate) fn take_due(&mut self, now: Instant) -> Option<(ClientRequest, ApiCall)> {
+    pub(crate) fn take_due(&mut self, now: Instant) -> Option<(Box<PendingRequest>, ApiCall)> {
         let transfer = self.by_id.values_mut().find(|transfer| transfer.next_wakeup().is_some_and(|due| due <= now))?;
         let request = transfer.waiting.pop_front()?;
         transfer.serving = Some(request.id);
@@ -106,7 +106,7 @@ impl Transfers {
     }
 
     /// Serves a request again in a moment, as its part is being read from the disk.
-    pub(crate) fn postpone(&mut self, request: ClientRequest, now: Instant) {
+    pub(crate) fn postpone(&mut self, request: Box<PendingRequest>, now: Instant) {
         match self.key_of(request.id).and_then(|key| self.by_id.get_mut(&key)) {
             Some(transfer) => {
                 transfer.serving = None;

@@ -39,7 +39,7 @@ use crate::context::Context;
 use crate::errors::rejection;
 use crate::latencies::Latencies;
 use crate::passwords::{self, DerivedKey, PasswordJob};
-use crate::request::{ClientRequest, PendingRead, Waiting};
+use crate::request::{PendingRead, PendingRequest, Waiting};
 use kv_store::protocol::{UserCall, disguise};
 
 /// The users of one node's clients.
@@ -63,7 +63,7 @@ pub const REDIS_USER: &str = "default";
 /// A request that waits for the hash of its password.
 #[derive(Debug)]
 struct Work {
-    request: ClientRequest,
+    request: Box<PendingRequest>,
     password: Password,
     purpose: Purpose,
 }
@@ -94,7 +94,7 @@ impl Users {
     /// Takes a request about users. It continues in [`Self::handle_confirmed`].
     pub(crate) fn handle_request(
         &mut self,
-        mut request: ClientRequest,
+        mut request: Box<PendingRequest>,
         wanted: UserCall,
         context: &mut Context<'_, '_>,
     ) -> Result<(), RequestError> {
@@ -105,7 +105,7 @@ impl Users {
         }
         let deadline = if is_login { login::confirmation_deadline(&request, context) } else { request.early_deadline };
         request.read = Some(PendingRead::Users(Box::new(wanted)));
-        context.node.read(Waiting::Client(request), deadline);
+        context.node.read(Waiting::client(request), deadline);
         Ok(())
     }
 
@@ -113,7 +113,7 @@ impl Users {
     /// In the first case the sender is known to have the right for it.
     pub(crate) fn handle_confirmed(
         &mut self,
-        request: ClientRequest,
+        request: Box<PendingRequest>,
         wanted: UserCall,
         confirmed: Result<(), RequestError>,
         context: &mut Context<'_, '_>,
@@ -214,7 +214,7 @@ impl Users {
     }
 }
 
-fn respond(request: &ClientRequest, response: &AuthResponse, context: &mut Context<'_, '_>) {
+fn respond(request: &PendingRequest, response: &AuthResponse, context: &mut Context<'_, '_>) {
     let body = disguise::acknowledgement(context.store().revision());
     if *response != AuthResponse::NotEnabled {
         request.audit.log(Ok(&body));
@@ -222,7 +222,7 @@ fn respond(request: &ClientRequest, response: &AuthResponse, context: &mut Conte
     context.reply_with(request.id, Ok(body), response.to_payload());
 }
 
-fn fail(request: &ClientRequest, error: RequestError, context: &mut Context<'_, '_>) {
+fn fail(request: &PendingRequest, error: RequestError, context: &mut Context<'_, '_>) {
     request.audit.log(Err(&error));
     context.reply(request.id, Err(error));
 }

@@ -11,7 +11,7 @@ use raft_node::{ConnectionId, Replies};
 
 use crate::context::Context;
 use crate::errors::{denied, rejection};
-use crate::request::{ClientRequest, PendingRead, RequestId, RequestState, Waiting};
+use crate::request::{PendingRead, PendingRequest, RequestId, Waiting};
 use crate::users::{Callers, Rights};
 use crate::watch::{Filter, Reader, Watches, check_retained};
 
@@ -45,14 +45,14 @@ impl WatchRequests {
 
     pub(crate) fn start(
         &mut self,
-        mut request: ClientRequest,
+        mut request: Box<PendingRequest>,
         filter: Filter,
         from: Option<Revision>,
         rights: Rights,
         callers: &Callers,
         context: &mut Context<'_, '_>,
     ) -> Result<(), RequestError> {
-        let RequestState { id, deadline, .. } = *request;
+        let PendingRequest { id, deadline, .. } = *request;
         self.watches.check_room(&filter)?;
         if (self.leader == Leader::Lost && !callers.is_relayed(id.connection)) || is_outside(context) {
             return Err(no_leader());
@@ -71,7 +71,7 @@ impl WatchRequests {
             _ => {
                 self.watches.add_pending(id, filter, from);
                 request.read = Some(PendingRead::Watch);
-                node.read(Waiting::Client(request), deadline);
+                node.read(Waiting::client(request), deadline);
             }
         }
         Ok(())
@@ -80,7 +80,7 @@ impl WatchRequests {
     /// The leader has confirmed the current revision for a pending watch.
     pub(crate) fn start_pending(
         &mut self,
-        request: &ClientRequest,
+        request: &PendingRequest,
         callers: &Callers,
         context: &mut Context<'_, '_>,
     ) -> Result<(), RequestError> {
@@ -102,7 +102,7 @@ impl WatchRequests {
     }
 
     /// Ends the watch that the request with this number started, with a response to both requests.
-    pub(crate) fn end(&mut self, request: &ClientRequest, number: u64, context: &mut Context<'_, '_>) {
+    pub(crate) fn end(&mut self, request: &PendingRequest, number: u64, context: &mut Context<'_, '_>) {
         self.watches.end(RequestId { number, ..request.id }, None, context.replies);
         context.reply(request.id, Ok(ResponseBody::Unwatched));
     }

@@ -11,7 +11,7 @@ use super::ClientService;
 use crate::context::Context;
 use crate::errors::{cause, request_error};
 use crate::reads::{StoreReader, behind};
-use crate::request::{ClientRequest, PendingRead, Waiting};
+use crate::request::{PendingRead, PendingRequest, Waiting};
 use crate::slow_log::Subject;
 use crate::users::{self, Rights};
 use crate::{backup, cluster, members, recording, redis_data};
@@ -23,7 +23,7 @@ impl ClientService {
     /// Replies to a client, now that the node has done its part.
     pub(super) fn complete(
         &mut self,
-        request: ClientRequest,
+        request: Box<PendingRequest>,
         answer: Answer,
         context: &mut Context<'_, '_>,
     ) -> Result<(), RequestError> {
@@ -65,7 +65,7 @@ impl ClientService {
 
     fn complete_copy(
         &mut self,
-        request: ClientRequest,
+        request: Box<PendingRequest>,
         mut copy: StateCopy,
         context: &mut Context<'_, '_>,
     ) -> Result<(), RequestError> {
@@ -82,7 +82,7 @@ impl ClientService {
         Ok(())
     }
 
-    fn complete_log(&mut self, request: ClientRequest, wanted: LogRequest, context: &mut Context<'_, '_>) {
+    fn complete_log(&mut self, request: Box<PendingRequest>, wanted: LogRequest, context: &mut Context<'_, '_>) {
         let reply = self.archivers.serve(wanted, context);
 
         // The later requests of a transfer would all get the same response before the disk has delivered.
@@ -102,7 +102,7 @@ impl ClientService {
 
     fn handle_failure(
         &mut self,
-        mut request: ClientRequest,
+        mut request: Box<PendingRequest>,
         failure: Failure,
         context: &mut Context<'_, '_>,
     ) -> Result<(), RequestError> {
@@ -150,7 +150,11 @@ impl ClientService {
     }
 
     /// Rights are checked again, in the state that is read.
-    fn complete_read(&mut self, mut request: ClientRequest, context: &mut Context<'_, '_>) -> Result<(), RequestError> {
+    fn complete_read(
+        &mut self,
+        mut request: Box<PendingRequest>,
+        context: &mut Context<'_, '_>,
+    ) -> Result<(), RequestError> {
         let (id, auth) = (request.id, context.store().auth());
         let read = request.read.take().expect("only reads wait for this answer");
 
@@ -162,7 +166,7 @@ impl ClientService {
                 if let Some(revision) = context.store().awaited_revision(&read) {
                     let deadline = request.deadline;
                     request.read = Some(PendingRead::Store(read));
-                    context.node.read_local(Waiting::Client(request), revision.0, deadline);
+                    context.node.read_local(Waiting::client(request), revision.0, deadline);
                     return Ok(());
                 }
 
@@ -204,7 +208,7 @@ impl ClientService {
 }
 
 /// What the log of slow requests says of one that has this answer. It learns of successful reads when they are served.
-pub(super) fn subject(request: &ClientRequest, answer: &Answer) -> Option<Subject> {
+pub(super) fn subject(request: &PendingRequest, answer: &Answer) -> Option<Subject> {
     match (request.read.as_ref()?, answer) {
         (PendingRead::Write(envelope), Answer::Applied(reply)) => {
             Some(Subject::Write(envelope.clone(), Reply::decode(reply).map_or(0, |reply| reply.deleted_keys())))

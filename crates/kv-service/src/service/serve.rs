@@ -10,7 +10,7 @@ use super::ClientService;
 use crate::context::Context;
 use crate::errors::request_error;
 use crate::reads::{StoreReader, request_read};
-use crate::request::{ClientRequest, PendingRead, RequestState, Waiting};
+use crate::request::{PendingRead, PendingRequest, Waiting};
 use crate::users::Rights;
 use crate::watch::Filter;
 use crate::{backup, cluster, level, members, memory, recording, redis_data};
@@ -19,7 +19,7 @@ impl ClientService {
     /// Checks a request, and serves it once its rights are known.
     pub(super) fn handle_call(
         &mut self,
-        mut request: ClientRequest,
+        mut request: Box<PendingRequest>,
         call: ApiCall,
         payload_bytes: usize,
         context: &mut Context<'_, '_>,
@@ -34,19 +34,19 @@ impl ClientService {
 
         let deadline = request.early_deadline;
         request.read = Some(PendingRead::Rights(Box::new(call)));
-        context.node.read(Waiting::Client(request), deadline);
+        context.node.read(Waiting::client(request), deadline);
         Ok(())
     }
 
     /// Answers a request at once, or passes it to the node.
     pub(super) fn serve(
         &mut self,
-        mut request: ClientRequest,
+        mut request: Box<PendingRequest>,
         call: ApiCall,
         rights: Rights,
         context: &mut Context<'_, '_>,
     ) -> Result<(), RequestError> {
-        let RequestState { id, deadline, early_deadline, .. } = *request;
+        let PendingRequest { id, deadline, early_deadline, .. } = *request;
         let now = context.now;
 
         match call {
@@ -65,9 +65,9 @@ impl ClientService {
                 request.read = Some(PendingRead::Store(read));
                 // The past is the same on every node, so the leader is not asked.
                 if revision <= context.store().revision() {
-                    context.node.read_local(Waiting::Client(request), revision.0, deadline);
+                    context.node.read_local(Waiting::client(request), revision.0, deadline);
                 } else {
-                    context.node.read(Waiting::Client(request), deadline);
+                    context.node.read(Waiting::client(request), deadline);
                 }
             }
             ApiCall::ListAnnex(listing, consistency) => {
@@ -98,15 +98,15 @@ impl ClientService {
             }
             ApiCall::Members(options) => {
                 (request.read, request.options) = (Some(PendingRead::Members), options);
-                context.node.read(Waiting::Client(request), deadline);
+                context.node.read(Waiting::client(request), deadline);
             }
             ApiCall::ChangeMembers(change, options) => {
                 request.options = options;
-                context.node.change_membership(now, Waiting::Client(request), cluster::change(change)?, early_deadline);
+                context.node.change_membership(now, Waiting::client(request), cluster::change(change)?, early_deadline);
             }
             ApiCall::TransferLeadership(to) => {
                 let to = to.map(|id| NodeId::new(id).ok_or_else(|| request_error(Failure::NotAVoter))).transpose()?;
-                context.node.transfer(now, Waiting::Client(request), to, deadline);
+                context.node.transfer(now, Waiting::client(request), to, deadline);
             }
             ApiCall::CopyLog(wanted) => {
                 request.read = Some(PendingRead::Log(wanted));
@@ -132,7 +132,7 @@ impl ClientService {
     }
 
     /// Ends a watch, or a write of a gateway whose client has stopped waiting.
-    fn end_request(&mut self, request: &ClientRequest, number: u64, context: &mut Context<'_, '_>) {
+    fn end_request(&mut self, request: &PendingRequest, number: u64, context: &mut Context<'_, '_>) {
         context.node.withdraw(request.client(), Some(number));
         self.watches.end(request, number, context);
     }
@@ -158,7 +158,7 @@ impl ClientService {
 
     fn propose(
         &mut self,
-        mut request: ClientRequest,
+        mut request: Box<PendingRequest>,
         envelope: &AnyEnvelope,
         encoded: Bytes,
         context: &mut Context<'_, '_>,
@@ -177,11 +177,11 @@ impl ClientService {
         let deadline = request.deadline;
         let client = request.client();
         let number = request.id.number;
-        context.node.propose_for(Waiting::Client(request), client, number, entry, deadline);
+        context.node.propose_for(Waiting::client(request), client, number, entry, deadline);
         Ok(())
     }
 
-    fn findings(&self, inquiry: Inquiry, request: &ClientRequest, context: &Context<'_, '_>) -> Findings {
+    fn findings(&self, inquiry: Inquiry, request: &PendingRequest, context: &Context<'_, '_>) -> Findings {
         match inquiry {
             Inquiry::Readable => Findings::Readable(context.store().auth().readable(request.identity)),
             Inquiry::AnnexHash(at) => Findings::AnnexHash(redis_data::hash(context.node.machine().redis(), at)),

@@ -10,7 +10,7 @@ use raft_node::{Caller, ConnectionId};
 
 use super::tokens::{TokenInUse, Tokens};
 use crate::errors::{denied, rejection};
-use crate::request::ClientRequest;
+use crate::request::PendingRequest;
 
 /// The open connections.
 #[derive(Debug, Default)]
@@ -153,7 +153,7 @@ impl Callers {
     }
 
     /// Checks that the sender of a request has a right.
-    pub(crate) fn check(&self, request: &ClientRequest, right: Right<'_>, auth: &Auth) -> Result<(), RequestError> {
+    pub(crate) fn check(&self, request: &PendingRequest, right: Right<'_>, auth: &Auth) -> Result<(), RequestError> {
         auth.check(request.identity, right).map_err(|denial| match self.name(request.id.connection) {
             Some(name) if request.identity == Identity::ANONYMOUS => RequestError {
                 message: format!("the common name {name:?} of the client certificate is not a user; root can add it"),
@@ -164,7 +164,7 @@ impl Callers {
     }
 
     /// Whether the sender of a request is a user. A client with credentials is asked for them instead of hearing no.
-    pub(super) fn is_user(&self, request: &ClientRequest, auth: &Auth) -> Result<bool, RequestError> {
+    pub(super) fn is_user(&self, request: &PendingRequest, auth: &Auth) -> Result<bool, RequestError> {
         let is_user = auth.check(request.identity, Right::User).is_ok();
         let has_credentials =
             self.connections.get(&request.id.connection).is_some_and(|known| known.proof == Proof::Login);

@@ -13,7 +13,7 @@ use super::{Purpose, REDIS_USER, Users, Work};
 use crate::context::{Context, Node};
 use crate::errors::rejection;
 use crate::level::check_level;
-use crate::request::{ClientRequest, Waiting};
+use crate::request::{PendingRequest, Waiting};
 
 /// The pause between two attempts to enable users with the initial password.
 const INITIAL_PAUSE: Duration = Duration::from_millis(100);
@@ -35,7 +35,7 @@ impl InitialRoot {
 impl Users {
     pub(super) fn change(
         &mut self,
-        request: ClientRequest,
+        request: Box<PendingRequest>,
         session: SessionHeader,
         change: Change,
         context: &mut Context<'_, '_>,
@@ -93,14 +93,14 @@ impl Users {
 }
 
 pub(super) fn propose(
-    request: ClientRequest,
+    request: Box<PendingRequest>,
     session: SessionHeader,
     change: Change<PasswordHash>,
     context: &mut Context<'_, '_>,
 ) {
     let entry = LogEntry::ChangeUsers { sender: request.identity, session, change: Box::new(change) }.encode();
     let deadline = request.deadline;
-    context.node.propose(Waiting::Client(request), entry, deadline);
+    context.node.propose(Waiting::client(request), entry, deadline);
 }
 
 /// Peers vouch for the senders of the entries that they forward, so not everybody may pose as one.

@@ -11,13 +11,13 @@ use super::{Purpose, Rights, Users, Work, respond};
 use crate::context::Context;
 use crate::errors::rejection;
 use crate::passwords::{self, DerivedKey};
-use crate::request::ClientRequest;
+use crate::request::PendingRequest;
 
 /// How long a login waits for a node without a leader to find one.
 const LEADERLESS_LIMIT: Duration = Duration::from_millis(500);
 
 /// Until when a login waits for a read index. Then it relies on this node's own state, in the other half of its time.
-pub(super) fn confirmation_deadline(request: &ClientRequest, context: &Context<'_, '_>) -> Instant {
+pub(super) fn confirmation_deadline(request: &PendingRequest, context: &Context<'_, '_>) -> Instant {
     let half = request.deadline.since(context.now) / 2;
     // A leader may be at any distance.
     let limit = if context.node.has_leader() { half } else { half.min(LEADERLESS_LIMIT) };
@@ -27,7 +27,7 @@ pub(super) fn confirmation_deadline(request: &ClientRequest, context: &Context<'
 impl Users {
     pub(super) fn log_in(
         &mut self,
-        request: ClientRequest,
+        request: Box<PendingRequest>,
         user: String,
         password: Password,
         rights: Rights,
@@ -50,7 +50,7 @@ impl Users {
     /// Completes a login by password. The stored one may have changed while the key was derived.
     pub(super) fn verify_key(
         &mut self,
-        request: &ClientRequest,
+        request: &PendingRequest,
         user: String,
         key: &DerivedKey,
         rights: Rights,
@@ -67,7 +67,7 @@ impl Users {
 
     pub(super) fn verify_token(
         &mut self,
-        request: &ClientRequest,
+        request: &PendingRequest,
         user: String,
         token: Token,
         rights: Rights,

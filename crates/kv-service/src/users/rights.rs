@@ -15,7 +15,7 @@ use raft_core::{LogIndex, LogPosition, Payload};
 use super::Users;
 use crate::context::{Context, Node};
 use crate::errors::{denied, rejection};
-use crate::request::ClientRequest;
+use crate::request::PendingRequest;
 
 /// Whether the users in this node's state may decide about a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -83,7 +83,7 @@ impl Users {
     /// Decides about a request on arrival.
     pub(crate) fn admit(
         &mut self,
-        request: &ClientRequest,
+        request: &PendingRequest,
         call: &ApiCall,
         context: &Context<'_, '_>,
     ) -> Result<Rights, RequestError> {
@@ -125,7 +125,7 @@ impl Users {
     /// Returns the entry for a client's envelope, as it was sent.
     pub(crate) fn attribute(
         &self,
-        request: &ClientRequest,
+        request: &PendingRequest,
         principal: &Principal,
         encoded: Bytes,
         context: &Context<'_, '_>,
