@@ -1,5 +1,7 @@
 //! Clients of every protocol write more than the links between the nodes can carry.
 
+use std::collections::BTreeMap;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
@@ -7,7 +9,7 @@ use std::time::Duration;
 use raftd_local::hosts::Link;
 use raftd_tests::Sites;
 use raftd_tests::http::{get, post, request, scrape};
-use raftd_tests::patience::until;
+use raftd_tests::patience::{eventually, until};
 use raftd_tests::redis::Redis;
 use raftd_tests::shorthand::done;
 use raftd_tests::sites::{WORLD_TIMERS, ctl, endpoint};
@@ -51,14 +53,21 @@ fn the_excess_is_refused_and_the_others_are_served() {
         sites.hosts().set_links(&[1], &[2, 3], NARROW);
 
         let is_over = AtomicBool::new(false);
+        let last_refused = Mutex::new(BTreeMap::new());
         let write_until_over = |writer: usize| {
             let keys = (0..).map(|number| format!("{writer}-{number}"));
-            keys.take_while(|_| !is_over.load(Ordering::Relaxed)).filter(|key| put_over_http(key)).last()
+            let keys = keys.take_while(|_| !is_over.load(Ordering::Relaxed));
+
+            for key in keys.filter(|key| put_over_http(key)) {
+                last_refused.lock().unwrap().insert(writer, key);
+            }
         };
 
-        let refused: Vec<String> = thread::scope(|scope| {
-            let load = Load(&is_over);
-            let writers: Vec<_> = (0..WRITERS).map(|writer| scope.spawn(move || write_until_over(writer))).collect();
+        thread::scope(|scope| {
+            let _load = Load(&is_over);
+            for writer in 0..WRITERS {
+                scope.spawn(move || write_until_over(writer));
+            }
             sites.node(1).wait_for_log("overloaded: refusing");
 
             scope.spawn(|| done(&ctl.clone().with("--timeout", "8s"), &format!("import file {}", file.display())));
@@ -73,15 +82,15 @@ fn the_excess_is_refused_and_the_others_are_served() {
             assert_eq!(redis.ask(&format!("SET large {}", "v".repeat(3 * VALUE_BYTES))), "OK");
             assert_eq!(get(&endpoint(1), "/readyz").unwrap().0, 200);
 
-            drop(load);
-            writers.into_iter().filter_map(|writer| writer.join().unwrap()).collect()
+            // A round refuses fewer than half of the writers, but not the same ones each time.
+            eventually(|| last_refused.lock().unwrap().len() > WRITERS / 2);
         });
 
         sites.node(1).wait_for_log("no longer overloaded");
-        assert!(refused.len() > WRITERS / 2);
+        let refused = last_refused.into_inner().unwrap();
         assert!(scrape(&endpoint(1))["raftd_server_proposals_shed_total"] >= refused.len() as f64);
         assert_eq!(done(&ctl, "status")["term"], term);
-        for key in refused {
+        for key in refused.into_values() {
             assert_eq!(get(&endpoint(1), &format!("/kv/{key}")).unwrap().0, 404);
         }
     });

@@ -157,7 +157,7 @@ impl Admission {
         let flight_time = window.flight_time();
         self.refusals.end_if_over(shared);
 
-        for command in self.queue.take_if(|command| shedding::is_too_late(now, command, flight_time)) {
+        for command in self.queue.take_if(now, |command| shedding::is_too_late(now, command, flight_time)) {
             self.shed(shared, &command);
         }
     }
@@ -177,7 +177,7 @@ impl Admission {
         let (answered, pending): (VecDeque<_>, _) = self.arrived.drain(..).partition(is_answered);
         self.arrived = pending;
 
-        for command in answered.into_iter().chain(self.queue.take_if(is_answered)) {
+        for command in answered.into_iter().chain(self.queue.take_if(shared.now, is_answered)) {
             self.finish(shared, &command.ticket, Answer::Failed(Failure::Timeout));
         }
     }

@@ -3,12 +3,14 @@
 //! Each sender has a *lane*, and the lanes get equal shares of the cost (fair queueing, Demers, Keshav and Shenker 1989).
 //! So a client that writes little hardly waits for one that writes much.
 //!
-//! A crowd of senders with one command each needs two more rules:
+//! A crowd of senders with one command each needs three more rules:
 //!
 //! - It would overtake a larger command forever. So a quarter of the cost goes to the lanes that were overtaken, oldest
 //!   first.
 //! - If its senders give up before their deadlines, the oldest one is always about to leave, and serving it gains
 //!   nothing. So while senders leave, the newest of equal commands goes first.
+//! - If a turn for each takes longer than their timeout, the last ones are refused, try again, and are the last ones
+//!   again. So while senders run out of time, chance orders the commands of about equal cost.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::OnceLock;
@@ -16,6 +18,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::Instant;
+use xxhash_rust::xxh3::xxh3_64;
 
 use super::ticket::{QueuedCommand, Sender};
 
@@ -23,6 +26,8 @@ use super::ticket::{QueuedCommand, Sender};
 const IN_TURN_FACTOR: u64 = 3;
 /// For how long the newest sender goes first after one has left.
 const NEWEST_FIRST_FOR: Duration = Duration::from_secs(2);
+/// Chance delays a turn by at most this part of its cost. More would refuse senders that all fit into their timeout.
+const JITTER_PART: u64 = 4;
 
 /// See [`crate::StateMachine::subjects`].
 pub(in crate::replica) type SubjectsOf = fn(&Bytes) -> Vec<u64>;
@@ -48,6 +53,7 @@ pub(super) struct Lanes {
 
     served_at: Instant,
     newest_first_until: Instant,
+    jitter_until: Instant,
 }
 
 #[derive(Debug, Default)]
@@ -109,9 +115,16 @@ impl Lanes {
         }
 
         self.last_number += 1;
-        let rank = if now < self.newest_first_until { u64::MAX - self.last_number } else { self.last_number };
         lane.number = self.last_number;
-        lane.turn = (self.share.saturating_add(cost), rank);
+
+        let due = self.share.saturating_add(cost);
+        lane.turn = if now < self.newest_first_until {
+            (due, u64::MAX - lane.number)
+        } else if now < self.jitter_until {
+            (due.saturating_add(jitter(lane.number, cost)), lane.number)
+        } else {
+            (due, lane.number)
+        };
 
         self.turns.insert(lane.turn, sender);
         self.by_age.insert(lane.number, sender);
@@ -184,11 +197,18 @@ impl Lanes {
 
     // --- leaving -------------------------------------------------------------------------------------------------
 
-    /// Removes the commands for which `is_over` holds. A lane that has others keeps its turn.
-    pub(super) fn take_if(&mut self, is_over: impl Fn(&QueuedCommand) -> bool) -> Vec<QueuedCommand> {
+    /// Removes the commands that have run out of time. A lane that has others keeps its turn.
+    pub(super) fn take_if(&mut self, now: Instant, is_over: impl Fn(&QueuedCommand) -> bool) -> Vec<QueuedCommand> {
         let mut taken = Vec::new();
         for lane in self.lanes.values_mut() {
-            taken.extend(lane.take_if(&is_over));
+            let over = lane.take_if(&is_over);
+
+            // In a pause, nobody was served meanwhile, and the oldest must go first afterwards.
+            let has_lost_turn = |first: &&QueuedCommand| lane.commands.is_empty() && first.arrived < self.served_at;
+            if let Some(first) = over.first().filter(has_lost_turn) {
+                self.jitter_until = self.jitter_until.max(now.after(first.timeout()));
+            }
+            taken.extend(over);
         }
 
         for (_, lane) in self.lanes.extract_if(.., |_, lane| lane.commands.is_empty()) {
@@ -220,6 +240,11 @@ impl Lanes {
     }
 }
 
+/// A delay for the turn with this number. It looks random, and yet a simulation can be repeated.
+fn jitter(number: u64, cost: u64) -> u64 {
+    xxh3_64(&number.to_le_bytes()) % (cost / JITTER_PART + 1)
+}
+
 impl Lane {
     fn take(&mut self, number: u64) -> Option<QueuedCommand> {
         let place = self.commands.iter().position(|waiting| waiting.command.number == number)?;
@@ -243,3 +268,6 @@ impl Lane {
         taken
     }
 }
+
+#[cfg(test)]
+mod tests;

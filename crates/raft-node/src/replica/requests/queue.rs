@@ -115,9 +115,9 @@ impl Queue {
     }
 
     /// Removes the commands for which `is_over` holds.
-    pub(super) fn take_if(&mut self, is_over: impl Fn(&QueuedCommand) -> bool) -> Vec<QueuedCommand> {
+    pub(super) fn take_if(&mut self, now: Instant, is_over: impl Fn(&QueuedCommand) -> bool) -> Vec<QueuedCommand> {
         let all = [&mut self.urgent, &mut self.releases.lanes, &mut self.accepted.lanes, &mut self.ordinary.lanes];
-        all.into_iter().flat_map(|lanes| lanes.take_if(&is_over)).collect()
+        all.into_iter().flat_map(|lanes| lanes.take_if(now, &is_over)).collect()
     }
 
     /// See [`Lanes::withdraw`]. A client that leaves after a release still means to give back, so that stays.
