@@ -10,7 +10,7 @@
 //! - If its senders give up before their deadlines, the oldest one is always about to leave, and serving it gains
 //!   nothing. So while senders leave, the newest of equal commands goes first.
 //! - If a turn for each takes longer than their timeout, the last ones are refused, try again, and are the last ones
-//!   again. So while senders run out of time, chance orders the commands of about equal cost.
+//!   again. So once the oldest sender has run out of time, chance orders commands of about equal cost for a while.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::OnceLock;
@@ -26,8 +26,10 @@ use super::ticket::{QueuedCommand, Sender};
 const IN_TURN_FACTOR: u64 = 3;
 /// For how long the newest sender goes first after one has left.
 const NEWEST_FIRST_FOR: Duration = Duration::from_secs(2);
-/// Chance delays a turn by at most this part of its cost. More would refuse senders that all fit into their timeout.
+/// Chance delays a turn by at most this part of its cost. More would refuse senders that are far from their timeout.
 const JITTER_PART: u64 = 4;
+/// For how many timeouts. Then the order of arrival shows whether the crowd is still too large.
+const JITTER_TIMEOUTS: u32 = 5;
 
 /// See [`crate::StateMachine::subjects`].
 pub(in crate::replica) type SubjectsOf = fn(&Bytes) -> Vec<u64>;
@@ -199,16 +201,13 @@ impl Lanes {
 
     /// Removes the commands that have run out of time. A lane that has others keeps its turn.
     pub(super) fn take_if(&mut self, now: Instant, is_over: impl Fn(&QueuedCommand) -> bool) -> Vec<QueuedCommand> {
+        if let Some(timeout) = self.outlasted_timeout(&is_over) {
+            self.jitter_until = now.after(timeout * JITTER_TIMEOUTS);
+        }
+
         let mut taken = Vec::new();
         for lane in self.lanes.values_mut() {
-            let over = lane.take_if(&is_over);
-
-            // In a pause, nobody was served meanwhile, and the oldest must go first afterwards.
-            let has_lost_turn = |first: &&QueuedCommand| lane.commands.is_empty() && first.arrived < self.served_at;
-            if let Some(first) = over.first().filter(has_lost_turn) {
-                self.jitter_until = self.jitter_until.max(now.after(first.timeout()));
-            }
-            taken.extend(over);
+            taken.extend(lane.take_if(&is_over));
         }
 
         for (_, lane) in self.lanes.extract_if(.., |_, lane| lane.commands.is_empty()) {
@@ -216,6 +215,20 @@ impl Lanes {
             self.by_age.remove(&lane.number);
         }
         taken
+    }
+
+    /// The timeout of the oldest lane, if that loses its turn because the crowd is too large. A younger one is just impatient.
+    fn outlasted_timeout(&self, is_over: impl Fn(&QueuedCommand) -> bool) -> Option<Duration> {
+        let (_, sender) = self.by_age.first_key_value()?;
+        let commands = &self.lanes.get(sender)?.commands;
+        let first = &commands.front()?.command;
+
+        let loses_turn = commands.iter().all(|waiting| is_over(&waiting.command));
+        let has_met_pause = first.arrived >= self.served_at;
+        // Otherwise jitter would renew itself, with the refusals that it causes.
+        let has_waited_in_order = first.arrived >= self.jitter_until;
+
+        (loses_turn && !has_met_pause && has_waited_in_order).then(|| first.timeout())
     }
 
     /// Removes the command with this number, or all, of a sender that has stopped waiting for them.

@@ -100,7 +100,7 @@ fn the_refusals_end_once_the_crowd_fits_into_its_timeout() {
     crowd.run(400, Duration::ZERO);
 
     for _ in 0..400 {
-        crowd.away.retain(|returning, _| *returning < sender(40));
+        crowd.away.retain(|returning, _| *returning < sender(44));
         crowd.step(Duration::ZERO);
     }
 
@@ -111,17 +111,30 @@ fn the_refusals_end_once_the_crowd_fits_into_its_timeout() {
 }
 
 #[test]
-fn the_oldest_goes_first_unless_a_sender_has_lost_its_turn_in_a_queue_that_moves() {
-    for (has_moved, has_another, is_in_order) in [(false, false, true), (true, true, true), (true, false, false)] {
+fn the_order_of_arrival_holds_unless_the_oldest_sender_loses_its_turn_in_a_queue_that_moves() {
+    #[derive(Clone, Copy, Debug, PartialEq)]
+    enum Cause {
+        Crowd,
+        Pause,
+        Greed,
+        Impatience,
+    }
+
+    for cause in [Cause::Crowd, Cause::Pause, Cause::Greed, Cause::Impatience] {
         let (start, now) = (Instant(0), Instant(0).after(TIMEOUT));
+        let [refused, patient, served] = [100, 101, 102].map(sender);
         let mut lanes = Lanes::default();
-        lanes.push(start, command(start, sender(100), LARGE_BYTES));
-        if has_another {
-            lanes.push(now, command(now, sender(100), LARGE_BYTES));
+
+        if cause == Cause::Impatience {
+            lanes.push(start, QueuedCommand { deadline: now.after(TIMEOUT), ..command(start, patient, LARGE_BYTES) });
         }
-        if has_moved {
-            lanes.push(now, command(now, sender(101), 100));
-            lanes.serve(now, sender(101));
+        lanes.push(start, command(start, refused, LARGE_BYTES));
+        if cause == Cause::Greed {
+            lanes.push(now, command(now, refused, LARGE_BYTES));
+        }
+        if cause != Cause::Pause {
+            lanes.push(now, command(now, served, 100));
+            lanes.serve(now, served);
         }
         assert_eq!(lanes.take_if(now, |command| command.deadline <= now).len(), 1);
 
@@ -129,6 +142,6 @@ fn the_oldest_goes_first_unless_a_sender_has_lost_its_turn_in_a_queue_that_moves
             lanes.push(now, command(now, sender(session), LARGE_BYTES));
         }
         let order = std::iter::from_fn(|| lanes.pop_if(now, |_| true)).map(|command| command.sender);
-        assert_eq!(order.filter(|served| *served < sender(100)).is_sorted(), is_in_order);
+        assert_eq!(order.filter(|sender| *sender < refused).is_sorted(), cause != Cause::Crowd, "{cause:?}");
     }
 }
