@@ -17,9 +17,11 @@ mod transcript;
 mod trouble_commands;
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use raftd_local::cargo::workspace_root;
 
+use crate::patience::{PATIENCE, within};
 use crate::programs::Programs;
 
 pub use commands::untried_flags;
@@ -54,6 +56,10 @@ const RAISED_LIMITS: [(&str, &str); 1] = [(
     r"head -c 1572865 /dev/zero | tr '\0' x | raftctl set large -",
 )];
 
+/// Reads that name the oldest revision. A release may have stopped with a compaction due, which the node then makes in the
+/// background, so they are repeated until that is done.
+const AFTER_COMPACTION: [&str; 2] = ["raftctl get color --rev 1", "as root get shared --rev 1"];
+
 /// Runs the recorded commands of `situation` with `programs`.
 ///
 /// # Panics
@@ -65,7 +71,10 @@ pub fn check(programs: &Programs, situation: &Path) {
     // It stops at the first difference: most of the later ones follow from it, and without a server every command times out.
     for (command, recorded) in Transcript::parse(&text).0 {
         let command = RAISED_LIMITS.iter().fold(command, |command, (then, now)| command.replace(then, now));
-        if let Some(difference) = recorded.broken_by(&session.output_of(&command)) {
+        let patience = if AFTER_COMPACTION.contains(&command.as_str()) { PATIENCE } else { Duration::ZERO };
+
+        let compare = || recorded.broken_by(&session.output_of(&command));
+        if let Err(Some(difference)) = within(patience, compare, Option::is_none) {
             panic!("{}: this answer has changed:\n$ {command}\n{difference}", situation.display());
         }
     }
