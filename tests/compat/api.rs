@@ -1,25 +1,25 @@
 //! Programs that use every public item of earlier releases must compile unchanged. `cargo xtask upgrade --record` adds the next release.
 
 #[rustfmt::skip]
-#[path = "releases/6d72e9b/api.rs"]
-mod release_6d72e9b;
+#[path = "releases/0.1.0/api.rs"]
+mod release_0_1_0;
 
 #[rustfmt::skip]
-#[path = "releases/ed48b78/api.rs"]
-mod release_ed48b78;
+#[path = "releases/0.1.1/api.rs"]
+mod release_0_1_1;
 
 #[rustfmt::skip]
-#[path = "releases/8fe6092/api.rs"]
-mod release_8fe6092;
+#[path = "releases/0.1.2/api.rs"]
+mod release_0_1_2;
 
 #[rustfmt::skip]
-#[path = "releases/87efcc7/api.rs"]
-mod release_87efcc7;
+#[path = "releases/0.1.3/api.rs"]
+mod release_0_1_3;
 
 #[rustfmt::skip]
-#[path = "releases/aa91de5/api.rs"]
-mod release_aa91de5;
+#[path = "releases/0.1.4/api.rs"]
+mod release_0_1_4;
 
 #[rustfmt::skip]
-#[path = "releases/b4c9c83/api.rs"]
-mod release_b4c9c83;
+#[path = "releases/0.1.5/api.rs"]
+mod release_0_1_5;
