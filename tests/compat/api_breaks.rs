@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::Command;
 
 use raftd_local::skips::skip;
-use raftd_tests::releases::api::{format_version, program};
+use raftd_tests::releases::api::{additions, format_version};
 use rustdoc_types::FORMAT_VERSION;
 
 /// A library as it was released.
@@ -73,9 +73,9 @@ fn compile(folder: &Path, name: &str, source: &str) -> Result<(), String> {
     if output.status.success() { Ok(()) } else { Err(String::from_utf8_lossy(&output.stderr).into_owned()) }
 }
 
-/// The program written for [`RELEASED`]; `None` if this toolchain's rustdoc writes another format.
-fn program_for_released(folder: &Path) -> Option<String> {
-    compile(folder, "released", RELEASED).unwrap();
+/// The lines that `program` lacks for a `library`; `None` if this toolchain's rustdoc writes another format.
+fn additions_for(folder: &Path, program: &str, library: &str) -> Option<String> {
+    compile(folder, "released", library).unwrap();
     let mut rustdoc = Command::new("rustdoc");
     rustdoc.args(["--edition", "2024", "-Z", "unstable-options", "--output-format", "json", "-o", ".", "released.rs"]);
     let output = rustdoc.env("RUSTC_BOOTSTRAP", "1").current_dir(folder).output().unwrap();
@@ -86,14 +86,15 @@ fn program_for_released(folder: &Path) -> Option<String> {
         skip("rustdoc-json", reason);
         return None;
     }
-    Some(program(folder) + "extern crate released;")
+    Some(additions(program, folder))
 }
 
 #[test]
 fn a_break_is_named_by_the_compiler_and_nothing_else_is() {
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
-    let Some(program) = program_for_released(folder) else { return };
+    let Some(lines) = additions_for(folder, "", RELEASED) else { return };
+    let program = lines + "extern crate released;";
     let check = |changes: &[(&str, &str)]| {
         let changed = changes.iter().fold(RELEASED.to_owned(), |source, (old, new)| {
             assert!(source.contains(old), "{old}");
@@ -107,4 +108,15 @@ fn a_break_is_named_by_the_compiler_and_nothing_else_is() {
     for change in BREAKS {
         assert!(check(&[*change]).is_err(), "{change:?} breaks programs");
     }
+}
+
+#[test]
+fn a_release_adds_only_the_lines_for_its_new_items() {
+    let folder = tempfile::tempdir().unwrap();
+    let Some(program) = additions_for(folder.path(), "", RELEASED) else { return };
+
+    let next_release = format!("pub fn close() {{}}{RELEASED}");
+    let added = additions_for(folder.path(), &program, &next_release).unwrap();
+    assert_eq!(added.lines().count(), 1, "{added}");
+    assert!(added.contains("released::close()"), "{added}");
 }

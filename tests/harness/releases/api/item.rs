@@ -10,9 +10,6 @@ use rustdoc_types::{
 use super::names::{Names, Public, public};
 use super::types::Types;
 
-/// The name of the generated functions, before they are numbered.
-pub(super) const KEEP: &str = "keep";
-
 /// Traits that every type has, or that stable Rust cannot name.
 const UNNAMED_TRAITS: &[&str] = &["Freeze", "StructuralPartialEq", "UnsafeUnpin", "Drop"];
 
@@ -31,10 +28,16 @@ pub(super) fn keep_all(krate: &Crate, names: &Names) -> Vec<String> {
         }
     }
     lines.extend(traits(krate, names));
-    lines
+    lines.into_iter().map(in_own_scope).collect()
 }
 
-/// A function with this body, not numbered yet.
+/// Lets all functions have the same name, so that a line is the same in every release that has its item.
+fn in_own_scope(line: String) -> String {
+    let is_function = line.starts_with("fn ") || line.starts_with("const fn ");
+    if is_function { format!("const _: () = {{ {line} }};") } else { line }
+}
+
+/// A function with this body.
 fn line(scope: &Scope, signature: &str, body: &str) -> String {
     let Scope { parameters, conditions } = scope;
     // Lifetime parameters come first.
@@ -43,7 +46,7 @@ fn line(scope: &Scope, signature: &str, body: &str) -> String {
     let parameters = [lifetimes, types].concat().join(", ");
     let parameters = if parameters.is_empty() { String::new() } else { format!("<{parameters}>") };
     let conditions = if conditions.is_empty() { String::new() } else { format!(" where {}", conditions.join(", ")) };
-    format!("fn {KEEP}{parameters}{signature}{conditions} {{ {body} }}")
+    format!("fn keep{parameters}{signature}{conditions} {{ {body} }}")
 }
 
 fn constant(path: &str, type_: &str) -> String {
