@@ -2,6 +2,9 @@
 //!
 //! A run starts from the committed corpora and from the inputs that earlier runs have added to `target/fuzz/corpus`.
 
+#[path = "../../tests/fuzz/corpus_file.rs"]
+mod corpus_file;
+
 use std::path::Path;
 use std::process::{Command, ExitCode, Stdio};
 
@@ -82,19 +85,48 @@ fn fuzz(target: &str, minutes: u64) -> Result<bool> {
     for folder in [&corpus, &found] {
         std::fs::create_dir_all(folder).with_context(|| format!("cannot create {}", folder.display()))?;
     }
+    unpack(target, &corpus)?;
+
     eprintln!("{target}: {minutes} minutes");
     // Without a sanitizer it runs several times as many inputs. All but Lua is safe Rust, and Lua checks the use of its API.
     let mut command = nightly();
     command.args(["cargo", "fuzz", "run", "--fuzz-dir", FUZZ_DIRECTORY, "--sanitizer", "none", "--target-dir"]);
     command.env("FUZZ_TARGET", target);
-    command.arg(&directory).arg("any").arg(&corpus).arg(Path::new(CORPORA).join(target));
+    command.arg(&directory).arg("any").arg(&corpus);
     command.args(["--", "-print_final_stats=1", "-rss_limit_mb=1024"]);
     command.arg(format!("-timeout={INPUT_TIMEOUT_S}")).arg(format!("-max_total_time={}", minutes * 60));
     command.arg(format!("-artifact_prefix={}/", found.display()));
     let status = command.status().context("cannot run rustup")?;
     if !status.success() {
         eprintln!("{target} failed; the input is in {}", found.display());
-        eprintln!("add it to tests/fuzz/corpus/{target}, and `cargo test -p raftd-fuzz` runs it");
+        eprintln!("after `xxd -p -c 0 INPUT >> {CORPORA}/{target}.hex`, `cargo test -p raftd-fuzz` runs it");
     }
     Ok(status.success())
+}
+
+/// Writes each input of the committed corpus to a file in `folder`, which is how libFuzzer reads them.
+fn unpack(target: &str, folder: &Path) -> Result<()> {
+    let path = workspace_root().join(CORPORA).join(target).with_extension("hex");
+    let inputs = corpus_file::read(&path).with_context(|| format!("cannot read {}", path.display()))?;
+
+    for (line, bytes) in inputs {
+        let file = folder.join(format!("line-{line}"));
+        std::fs::write(&file, bytes).with_context(|| format!("cannot write {}", file.display()))?;
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_fuzzer_gets_the_inputs_of_a_corpus_as_files() {
+        assert!(targets().unwrap().contains(&"repl_line".to_owned()));
+        let folder = tempfile::tempdir().unwrap();
+        unpack("repl_line", folder.path()).unwrap();
+
+        let mut inputs = folder.path().read_dir().unwrap().map(|file| std::fs::read(file.unwrap().path()).unwrap());
+        assert!(inputs.any(|input| input == b"role grant app readwrite --from a --to b"));
+    }
 }

@@ -18,8 +18,8 @@ const NAME_DIGITS: usize = 7;
 /// The programs of a release.
 const PROGRAMS: [&str; 2] = ["raftd", "raftctl"];
 
-/// The files that record a release's formats: the fixtures of its tests, and the seeds of its fuzz targets.
-const FORMATS: [&str; 2] = ["crates/*/tests/it/golden/*", "tests/fuzz/corpus/*/seed-*"];
+/// The files that record a release's formats: the fixtures of its tests.
+const FORMATS: [&str; 1] = ["crates/*/tests/it/golden/*"];
 
 /// The program that records a typed and a durable machine with the `raft-node` of a release.
 const MACHINES: &str = "tests/compat/machines";

@@ -52,7 +52,7 @@ pub use users::users;
 /// The body of a target.
 pub type Body = fn(&[u8]);
 
-/// All targets by name. `corpus` has a folder for each.
+/// All targets by name. `corpus` has a file for each.
 pub const TARGETS: [(&str, Body); 17] = [
     ("archive", archive),
     ("client_frames", client_frames),

@@ -1,4 +1,4 @@
-//! What the corpora begin with: real encodings, made anew whenever a format changes.
+//! What the corpora begin with: real encodings, appended again whenever a format changes.
 
 use bytes::{Bytes, BytesMut};
 use kv_store::api::{Consistency, MemberChange, Request, RequestBody, WatchTarget};

@@ -2,10 +2,13 @@
 
 #![allow(clippy::unwrap_used, reason = "a test that fails may panic")]
 
+#[path = "../corpus_file.rs"]
+mod corpus_file;
 #[path = "../../harness/share.rs"]
 mod share;
 
 use std::fs;
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use raftd_fuzz::{TARGETS, seeds};
@@ -18,25 +21,14 @@ const MUTATIONS: u32 = 1_000;
 const MAX_MUTATED_BYTES: usize = 6 << 10;
 
 fn corpus(target: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("corpus").join(target)
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("corpus").join(target).with_extension("hex")
 }
 
-/// What is in a folder.
-fn entries(folder: &Path) -> Vec<PathBuf> {
-    let entries = fs::read_dir(folder).unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
-    entries.map(|entry| entry.unwrap().path()).collect()
-}
-
-/// Its inputs, in the order of their names; after today's seeds those of each release, which nothing rewrites.
+/// The inputs of a target, each named by its file and line.
 fn inputs(target: &str) -> Vec<(String, Vec<u8>)> {
-    let mut paths = entries(&corpus(target));
-    for release in entries(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../compat/releases")) {
-        let seeds = release.join("formats/tests/fuzz/corpus").join(target);
-        // A target that is younger than the release.
-        paths.extend(if seeds.exists() { entries(&seeds) } else { Vec::new() });
-    }
-    paths.sort();
-    paths.into_iter().map(|path| (path.display().to_string(), fs::read(&path).unwrap())).collect()
+    let path = corpus(target);
+    let inputs = corpus_file::read(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+    inputs.into_iter().map(|(line, bytes)| (format!("{}:{line}", path.display()), bytes)).collect()
 }
 
 /// Says which input it was if one makes the target panic.
@@ -96,17 +88,20 @@ fn mutations_of_the_corpora() {
     }
 }
 
-/// `UPDATE_GOLDENFILES=1` writes those that a changed format has made anew.
+/// `UPDATE_GOLDENFILES=1` appends the seeds whose format has changed. Their former bytes stay, because earlier releases send and store them.
 #[test]
 fn the_seeds_are_what_is_written_today() {
     let update = std::env::var_os("UPDATE_GOLDENFILES").is_some();
     for seed in seeds::all() {
-        let path = corpus(seed.target).join(format!("seed-{}", seed.name));
-        if update {
-            fs::create_dir_all(corpus(seed.target)).unwrap();
-            fs::write(&path, &seed.bytes).unwrap();
+        let path = corpus(seed.target);
+        let is_in_corpus = || path.exists() && inputs(seed.target).iter().any(|(_, bytes)| *bytes == seed.bytes);
+
+        if update && !is_in_corpus() {
+            let mut file = fs::File::options().create(true).append(true).open(&path).unwrap();
+            writeln!(file, "# seed-{}", seed.name).unwrap();
+            seed.bytes.iter().for_each(|byte| write!(file, "{byte:02x}").unwrap());
+            writeln!(file).unwrap();
         }
-        let there = fs::read(&path).unwrap_or_default();
-        assert!(there == seed.bytes, "{} is of another format; UPDATE_GOLDENFILES=1 writes it anew", path.display());
+        assert!(is_in_corpus(), "{} lacks today's seed-{}; UPDATE_GOLDENFILES=1 appends it", path.display(), seed.name);
     }
 }

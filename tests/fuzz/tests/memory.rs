@@ -4,11 +4,8 @@
 #[path = "../../harness/share.rs"]
 mod share;
 
-use std::fs;
-use std::path::Path;
-
 use peak_alloc::PeakAlloc;
-use raftd_fuzz::TARGETS;
+use raftd_fuzz::{TARGETS, seeds};
 
 #[global_allocator]
 static MEMORY: PeakAlloc = PeakAlloc;
@@ -20,21 +17,24 @@ const FACTOR: usize = 16;
 
 #[test]
 fn memory_is_in_proportion_to_the_input() {
+    let seeds = seeds::all();
     for (target, body) in TARGETS {
-        let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("corpus").join(target);
-        let paths = fs::read_dir(corpus).unwrap().map(|entry| entry.unwrap().path());
-        for path in paths.filter(|path| path.file_name().unwrap().to_string_lossy().starts_with("seed-")) {
-            let seed = fs::read(&path).unwrap();
+        for seed in seeds.iter().filter(|seed| seed.target == target) {
             // Each four bytes in turn claim to be the largest size there is.
-            for at in (0..=seed.len().min(1_500)).step_by(3 * share::stride()) {
-                let mut bytes = seed.clone();
+            for at in (0..=seed.bytes.len().min(1_500)).step_by(3 * share::stride()) {
+                let mut bytes = seed.bytes.clone();
                 bytes.iter_mut().skip(at).take(4).for_each(|byte| *byte = 0xff);
                 MEMORY.reset_peak_usage();
                 let before = MEMORY.current_usage();
                 body(&bytes);
                 let taken = MEMORY.peak_usage().saturating_sub(before);
                 let most = ITS_OWN_BYTES + FACTOR * bytes.len();
-                assert!(taken <= most, "{taken} bytes for the {} of {}, byte {at}", bytes.len(), path.display());
+                assert!(
+                    taken <= most,
+                    "{taken} bytes for the {} of {target}'s seed {}, byte {at}",
+                    bytes.len(),
+                    seed.name
+                );
             }
         }
     }
