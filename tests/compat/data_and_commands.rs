@@ -7,9 +7,9 @@ use std::sync::Mutex;
 
 use raftd_local::cargo::workspace_root;
 use raftd_tests::programs::programs;
-use raftd_tests::releases::{check, folder, situations, untried_flags};
+use raftd_tests::releases::{check, recordings, situations, untried_flags};
 
-/// Each release adds a dozen situations. All at once would overload a small machine, and recorded timeouts would elapse.
+/// There are about a hundred situations. All at once would overload a small machine, and recorded timeouts would elapse.
 const CONCURRENT_CHECKS: usize = 8;
 
 #[test]
@@ -40,14 +40,15 @@ fn files(folder: &Path) -> Vec<PathBuf> {
 /// The crates' own tests still read the fixtures of every release.
 #[test]
 fn no_fixture_of_a_release_is_changed_or_removed() {
-    for release in folder().read_dir().unwrap().map(|entry| entry.unwrap().path()) {
-        let formats = release.join("formats");
-        let fixtures = files(&formats.join("crates"));
-        assert!(!fixtures.is_empty(), "{} has fixtures", formats.display());
-        for path in fixtures {
+    let recordings = recordings("formats");
+    assert!(!recordings.is_empty(), "no release has recorded fixtures");
+
+    for formats in recordings {
+        for path in files(&formats) {
             let now = workspace_root().join(path.strip_prefix(&formats).unwrap());
-            let (then, text) =
-                (std::fs::read_to_string(&path).unwrap(), std::fs::read_to_string(&now).unwrap_or_default());
+            let then = std::fs::read_to_string(&path).unwrap();
+            let text = std::fs::read_to_string(&now).unwrap_or_default();
+
             let lost = then.lines().find(|line| !line.starts_with('#') && !text.lines().any(|today| today == *line));
             assert_eq!(lost, None, "{} must stay readable; add new fixtures beside it", now.display());
         }

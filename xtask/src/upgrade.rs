@@ -2,6 +2,7 @@
 //! adds a release to `tests/compat/releases`.
 
 use std::fs;
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Output, Stdio};
 
@@ -10,31 +11,43 @@ use raftd_local::cargo::{build, cargo, target_directory, workspace_root};
 
 use crate::program::{remove_folder, run_program, succeed};
 
-/// The folder of the recorded releases. Each has a folder in it that is named after its commit.
+/// The folder of the recorded releases. Each has a folder in it that is named after its version.
 const RELEASES: &str = "tests/compat/releases";
-/// The number of a commit's digits in that name.
-const NAME_DIGITS: usize = 7;
+/// The file in that folder with a line `VERSION COMMIT` for each release, the oldest first.
+const COMMITS: &str = "commits.txt";
 
 /// The programs of a release.
 const PROGRAMS: [&str; 2] = ["raftd", "raftctl"];
 
 /// The files that record a release's formats: the fixtures of its tests.
-const FORMATS: [&str; 1] = ["crates/*/tests/it/golden/*"];
+const FORMATS: &str = "crates/*/tests/it/golden/*";
 
 /// The program that records a typed and a durable machine with the `raft-node` of a release.
 const MACHINES: &str = "tests/compat/machines";
+/// The code that encodes the data of those machines.
+const MACHINE_FORMATS: &str = "crates/raft-node/src/machine";
 
 /// A user's program, which is built with the `raft-node` of a release and with this one.
 const LIBRARY: &str = "tests/compat/library";
+/// The first release with which that program can be built.
+const FIRST_WITH_LIBRARY: &str = "0.1.4";
 
 #[derive(clap::Args)]
 pub(crate) struct Arguments {
-    /// The earlier release: a commit, which is built once, or a folder with its raftd and raftctl [default: each in tests/compat/releases]
-    #[arg(long, value_name = "COMMIT|DIR")]
+    /// The earlier release: a version or a commit, which is built once, or a folder with its raftd and raftctl [default: each in tests/compat/releases]
+    #[arg(long, value_name = "VERSION|COMMIT|DIR")]
     from: Option<String>,
     /// Instead of upgrading, add the release to tests/compat/releases, for the tests of all later ones
     #[arg(long, requires = "from")]
     record: bool,
+}
+
+/// A line of [`COMMITS`].
+#[derive(Debug)]
+struct Release {
+    version: String,
+    /// The full hash.
+    commit: String,
 }
 
 /// Upgrades a cluster from each release to this tree, under load. Returns the exit status of the first test that fails.
@@ -45,17 +58,11 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let releases = match &arguments.from {
         Some(from) if arguments.record => return record(from),
         Some(from) => vec![from.clone()],
-        None => recorded_releases()?,
+        None => recorded_releases()?.into_iter().map(|release| release.version).collect(),
     };
     for from in releases {
         eprintln!("==> upgrade from {from}");
-        let programs = if has_programs(&from) { std::path::absolute(&from)? } else { build_release(&resolve(&from)?)? };
-        let mut code = run_program("upgrade", &["run".to_owned(), argument(&programs)?])?;
-
-        let has_typed_machines = workspace_root().join(RELEASES).join(&from).join("machines").exists();
-        if code == ExitCode::SUCCESS && has_typed_machines {
-            code = run_program("library", &["check".to_owned(), argument(&build_library(&resolve(&from)?)?)?])?;
-        }
+        let code = upgrade(&from)?;
         if code != ExitCode::SUCCESS {
             return Ok(code);
         }
@@ -63,34 +70,98 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Adds a release to [`RELEASES`].
-fn record(from: &str) -> Result<ExitCode> {
-    ensure!(!has_programs(from), "--record needs a commit, which names the folder of the release");
+/// Upgrades from a version, a commit or a folder with programs.
+fn upgrade(from: &str) -> Result<ExitCode> {
+    let upgrade_cluster = |programs: &Path| run_program("upgrade", &["run".to_owned(), argument(programs)?]);
+    if has_programs(from) {
+        return upgrade_cluster(&std::path::absolute(from)?);
+    }
+
     let commit = resolve(from)?;
-    let name: String = commit.chars().take(NAME_DIGITS).collect();
-    let folder = workspace_root().join(RELEASES).join(&name);
+    let code = upgrade_cluster(&build_release(&commit)?)?;
+    if code != ExitCode::SUCCESS || !has_library(&commit)? {
+        return Ok(code);
+    }
+
+    run_program("library", &["check".to_owned(), argument(&build_library(&commit)?)?])
+}
+
+/// Whether the commit is a release with which [`LIBRARY`] can be built.
+fn has_library(commit: &str) -> Result<bool> {
+    let mut releases = recorded_releases()?.into_iter().skip_while(|release| release.version != FIRST_WITH_LIBRARY);
+    Ok(releases.any(|release| release.commit == commit))
+}
+
+/// Adds to [`RELEASES`] what is new in a release. An interrupted run can be repeated.
+fn record(from: &str) -> Result<ExitCode> {
+    ensure!(!has_programs(from), "--record needs a commit, because it also reads the sources of the release");
+    let commit = resolve(from)?;
+    let version = enter_release(&commit)?;
+    let folder = workspace_root().join(RELEASES).join(&version);
 
     let programs = build_release(&commit)?;
     let scratch = document(&commit)?;
-    let arguments = ["record".to_owned(), argument(&programs)?, name, argument(&scratch.join("build/doc"))?];
+    let arguments = ["record".to_owned(), argument(&programs)?, version, argument(&scratch.join("build/doc"))?];
     let code = run_program("upgrade", &arguments)?;
     if code != ExitCode::SUCCESS {
         return Ok(code);
     }
 
-    extract(&commit, &FORMATS, &folder.join("formats"))?;
-    record_machines(&commit, &scratch, &folder.join("machines"))?;
+    let fixtures = changed_files(&commit, FORMATS)?;
+    if !fixtures.is_empty() {
+        extract(&commit, &fixtures, &folder.join("formats"))?;
+    }
+    if !changed_files(&commit, MACHINE_FORMATS)?.is_empty() {
+        record_machines(&commit, &folder.join("machines"))?;
+    }
+
     remove_folder(&scratch)?;
     Ok(ExitCode::SUCCESS)
 }
 
+/// Appends a release to [`COMMITS`], unless it is there. Returns its version.
+fn enter_release(commit: &str) -> Result<String> {
+    let releases = recorded_releases()?;
+    if let Some(release) = releases.iter().find(|release| release.commit == commit) {
+        return Ok(release.version.clone());
+    }
+
+    let version = version_of(commit)?;
+    if let Some(other) = releases.iter().find(|release| release.version == version) {
+        bail!("commit {commit} has version {version}, but that release is commit {}", other.commit);
+    }
+
+    let path = workspace_root().join(RELEASES).join(COMMITS);
+    let appended =
+        fs::File::options().append(true).open(&path).and_then(|mut file| writeln!(file, "{version} {commit}"));
+    appended.with_context(|| format!("cannot write {}", path.display()))?;
+    Ok(version)
+}
+
+/// The version of the workspace in a commit.
+fn version_of(commit: &str) -> Result<String> {
+    let manifest: toml::Table = text(&git(&["show", &format!("{commit}:Cargo.toml")])?.stdout).parse()?;
+    let version = manifest.get("workspace").and_then(|workspace| workspace.get("package")?.get("version")?.as_str());
+    version.map(str::to_owned).with_context(|| format!("the workspace of {commit} has no version"))
+}
+
+/// The files that match `paths`, and that a recorded release has added or changed since the one before it.
+fn changed_files(commit: &str, paths: &str) -> Result<Vec<String>> {
+    let earlier = recorded_releases()?.into_iter().take_while(|release| release.commit != commit);
+    let previous = earlier.last().context("the first release is recorded already")?.commit;
+
+    let changed = git(&["diff", "--name-only", "--no-renames", "--diff-filter=AM", &previous, commit, "--", paths])?;
+    ensure!(changed.status.success(), "cannot compare {previous} with {commit}: {}", text(&changed.stderr));
+    Ok(text(&changed.stdout).lines().map(str::to_owned).collect())
+}
+
 /// Lets [`MACHINES`] write `folder`, unless it exists: recorded data never changes.
-fn record_machines(commit: &str, scratch: &Path, folder: &Path) -> Result<()> {
+fn record_machines(commit: &str, folder: &Path) -> Result<()> {
     if folder.exists() {
         return Ok(());
     }
 
-    let mut command = cargo_with(MACHINES, commit, scratch)?;
+    let mut command = cargo_with(MACHINES, commit)?;
 
     // An interrupted run must not pass for a recording.
     let unfinished = folder.with_extension("unfinished");
@@ -99,18 +170,17 @@ fn record_machines(commit: &str, scratch: &Path, folder: &Path) -> Result<()> {
     fs::rename(&unfinished, folder).with_context(|| format!("cannot rename {}", unfinished.display()))
 }
 
-/// Builds [`LIBRARY`] with a release. The build stays, so that only a change of the program is compiled again.
+/// Builds [`LIBRARY`] with a release.
 fn build_library(commit: &str) -> Result<PathBuf> {
-    let scratch = target_directory()?.join("releases").join(commit).with_extension("library");
-
-    let mut command = cargo_with(LIBRARY, commit, &scratch)?;
+    let mut command = cargo_with(LIBRARY, commit)?;
     build(command.args(["build", "--locked", "-p", "raft-node", "--bin", "library"]))?.find("library")
 }
 
 /// Like [`cargo_of`], with a folder of this tree as a program of the release's `raft-node`. So it needs no manifest, and gets the
-/// release's locked dependencies.
-fn cargo_with(program: &str, commit: &str, scratch: &Path) -> Result<Command> {
-    let command = cargo_of(commit, scratch)?;
+/// release's locked dependencies. The build stays, so that only a change of the program is compiled again.
+fn cargo_with(program: &str, commit: &str) -> Result<Command> {
+    let scratch = target_directory()?.join("releases").join(commit).with_extension("library");
+    let command = cargo_of(commit, &scratch)?;
 
     let programs = scratch.join("source/crates/raft-node/src/bin");
     fs::create_dir_all(&programs).with_context(|| format!("cannot create {}", programs.display()))?;
@@ -118,14 +188,16 @@ fn cargo_with(program: &str, commit: &str, scratch: &Path) -> Result<Command> {
     Ok(command)
 }
 
-/// The commits of the recorded releases.
-fn recorded_releases() -> Result<Vec<String>> {
-    let folder = workspace_root().join(RELEASES);
-    let entries = folder.read_dir().with_context(|| format!("cannot list {}", folder.display()))?;
-    let names = entries.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned()));
-    let mut names = names.collect::<Result<Vec<_>>>()?;
-    names.sort();
-    Ok(names)
+/// The recorded releases, the oldest first.
+fn recorded_releases() -> Result<Vec<Release>> {
+    let path = workspace_root().join(RELEASES).join(COMMITS);
+    let lines = fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()))?;
+
+    let parse = |line: &str| {
+        let (version, commit) = line.split_once(' ').with_context(|| format!("invalid line in {COMMITS}: {line}"))?;
+        Ok(Release { version: version.to_owned(), commit: commit.to_owned() })
+    };
+    lines.lines().map(parse).collect()
 }
 
 fn has_programs(folder: &str) -> bool {
@@ -136,8 +208,11 @@ fn argument(path: &Path) -> Result<String> {
     path.to_str().map(str::to_owned).with_context(|| format!("the path {} is not UTF-8", path.display()))
 }
 
-/// The full hash of a commit.
-fn resolve(commit: &str) -> Result<String> {
+/// The full hash of a commit, or of the recorded release with this version.
+fn resolve(name: &str) -> Result<String> {
+    let release = recorded_releases()?.into_iter().find(|release| release.version == name);
+    let commit = release.as_ref().map_or(name, |release| &release.commit);
+
     let found = git(&["rev-parse", "--verify", "--quiet", &format!("{commit}^{{commit}}")])?;
     if found.status.success() {
         return Ok(text(&found.stdout));
@@ -145,7 +220,9 @@ fn resolve(commit: &str) -> Result<String> {
     let is_shallow = git(&["rev-parse", "--is-shallow-repository"])?;
     match text(&is_shallow.stdout).as_str() {
         "true" => bail!("commit {commit} is not in this shallow clone; fetch the history with `git fetch --unshallow`"),
-        "false" => bail!("{commit} is neither a commit of this repository nor a folder with raftd and raftctl"),
+        "false" => {
+            bail!("{commit} is not a recorded version, a commit of this repository, or a folder with raftd and raftctl")
+        }
         _ => bail!(
             "an earlier release is built from git's history, which is not available ({}); pass a folder with its raftd and \
              raftctl: --from DIR",
@@ -199,7 +276,7 @@ fn cargo_of(commit: &str, scratch: &Path) -> Result<Command> {
 }
 
 /// Writes the files of a commit that match `paths`, or all of them, to `folder`.
-fn extract(commit: &str, paths: &[&str], folder: &Path) -> Result<()> {
+fn extract(commit: &str, paths: &[String], folder: &Path) -> Result<()> {
     fs::create_dir_all(folder).with_context(|| format!("cannot create {}", folder.display()))?;
     let mut archive = git_command(&["archive", "--format=tar", commit, "--"]);
     let mut archive = archive.args(paths).stdout(Stdio::piped()).spawn().context("cannot run git")?;
@@ -231,9 +308,22 @@ mod tests {
 
     #[test]
     fn upgrades_start_from_every_release() {
-        let releases = recorded_releases().unwrap();
-        for commit in ["6d72e9b", "ed48b78", "8fe6092", "87efcc7", "aa91de5", "b4c9c83"] {
-            assert!(releases.iter().any(|name| name == commit), "{commit} is not among {releases:?}");
+        let versions = Vec::from_iter(recorded_releases().unwrap().into_iter().map(|release| release.version));
+        assert_eq!(versions[..6], ["0.1.0", "0.1.1", "0.1.2", "0.1.3", "0.1.4", "0.1.5"]);
+
+        let entries = workspace_root().join(RELEASES).read_dir().unwrap().map(Result::unwrap);
+        for folder in entries.filter(|entry| entry.path().is_dir()) {
+            let name = folder.file_name().into_string().unwrap();
+            assert!(versions.contains(&name), "{name} is not in {COMMITS}");
         }
+    }
+
+    #[test]
+    fn the_library_is_upgraded_from_every_release_that_has_typed_machines() {
+        let releases = recorded_releases().unwrap();
+        let (without, with) = releases.split_at(4);
+
+        assert!(without.iter().all(|release| !has_library(&release.commit).unwrap()));
+        assert!(with.iter().all(|release| has_library(&release.commit).unwrap()));
     }
 }

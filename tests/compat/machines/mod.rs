@@ -38,9 +38,7 @@ async fn the_next_release_can_be_recorded() {
 
 /// The folders `machines`, which releases have since 0.1.4.
 fn recordings() -> Vec<PathBuf> {
-    let folders = releases::folder().read_dir().unwrap().map(|release| release.unwrap().path().join("machines"));
-    let recordings: Vec<PathBuf> = folders.filter(|folder| folder.exists()).collect();
-
+    let recordings = releases::recordings("machines");
     assert!(!recordings.is_empty(), "no release has recorded machines");
     recordings
 }

@@ -23,7 +23,7 @@ enum What {
     Record {
         /// The folder with its raftd and raftctl
         programs: PathBuf,
-        /// Its name there
+        /// Its version
         release: String,
         /// The folder with rustdoc's JSON for its crates
         json: PathBuf,

@@ -1,6 +1,6 @@
 //! Earlier releases: the programs of this tree open their data and answer as they did.
 //!
-//! `tests/compat/releases/RELEASE/SITUATION` holds small data directories and backups as that release's servers left them, and in `answers`
+//! `tests/compat/releases/VERSION/SITUATION` holds small data directories and backups as that release's servers left them, and in `answers`
 //! commands with the output of its programs. The programs of this tree run the same commands on a copy and must not break what
 //! users rely on ([`Output::broken_by`]). The situation `commands` begins without data and tries each command and flag.
 //!
@@ -33,8 +33,13 @@ pub use transcript::{Output, Transcript};
 const ANSWERS: &str = "answers";
 
 /// The folders of all releases.
-pub fn folder() -> PathBuf {
+fn folder() -> PathBuf {
     workspace_root().join("tests/compat/releases")
+}
+
+/// The folders with this name, of the releases that have one.
+pub fn recordings(name: &str) -> Vec<PathBuf> {
+    entries(&folder()).into_iter().map(|release| release.join(name)).filter(|path| path.is_dir()).collect()
 }
 
 /// The situations of all releases whose data is kept.
@@ -42,8 +47,8 @@ pub fn folder() -> PathBuf {
 /// # Panics
 /// If there are none.
 pub fn situations() -> Vec<PathBuf> {
-    let releases = entries(&folder());
-    let situations = releases.iter().flat_map(|release| entries(release)).filter(|path| path.join(ANSWERS).exists());
+    let releases = entries(&folder()).into_iter().filter(|path| path.is_dir());
+    let situations = releases.flat_map(|release| entries(&release)).filter(|path| path.join(ANSWERS).exists());
     let situations: Vec<PathBuf> = situations.collect();
     assert!(!situations.is_empty(), "{} holds data of a release", folder().display());
     situations
