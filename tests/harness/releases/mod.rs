@@ -10,6 +10,7 @@ pub mod api;
 mod archive_commands;
 mod commands;
 mod init_commands;
+mod recorder;
 mod redis_commands;
 mod scenarios;
 mod session;
@@ -25,7 +26,7 @@ use crate::patience::{PATIENCE, within};
 use crate::programs::Programs;
 
 pub use commands::untried_flags;
-pub use scenarios::record;
+pub use recorder::record;
 pub use session::{Session, copy, run_shell};
 pub use transcript::{Output, Transcript};
 
