@@ -71,11 +71,9 @@ const AFTER_COMPACTION: [&str; 2] = ["raftctl get color --rev 1", "as root get s
 /// # Panics
 /// If they break something that users of the release rely on.
 pub fn check(programs: &Programs, situation: &Path) {
-    let path = situation.join(ANSWERS);
-    let text = std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
     let mut session = Session::of_copy(programs, situation);
     // It stops at the first difference: most of the later ones follow from it, and without a server every command times out.
-    for (command, recorded) in Transcript::parse(&text).0 {
+    for (command, recorded) in answers(situation).0 {
         let command = RAISED_LIMITS.iter().fold(command, |command, (then, now)| command.replace(then, now));
         let patience = if AFTER_COMPACTION.contains(&command.as_str()) { PATIENCE } else { Duration::ZERO };
 
@@ -84,6 +82,13 @@ pub fn check(programs: &Programs, situation: &Path) {
             panic!("{}: this answer has changed:\n$ {command}\n{difference}", situation.display());
         }
     }
+}
+
+/// The recorded commands of a situation, with their output.
+fn answers(situation: &Path) -> Transcript {
+    let path = situation.join(ANSWERS);
+    let text = std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+    Transcript::parse(&text)
 }
 
 /// The paths in a folder, sorted.

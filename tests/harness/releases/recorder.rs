@@ -1,45 +1,69 @@
-//! Records the situations of a release.
+//! Records what is new in the situations of a release.
 
-use std::fs::{create_dir_all, remove_dir_all, remove_file, rename, write};
+use std::collections::BTreeSet;
+use std::fs::{remove_dir_all, remove_file, rename, write};
+use std::path::Path;
 
 use serde_json::Value;
 
-use super::scenarios::{SCENARIOS, lines};
+use super::scenarios::{SCENARIOS, Scenario, is_possible, lines};
 use super::session::{Session, copy};
 use super::transcript::{Output, Transcript};
-use super::{ANSWERS, entries, folder};
+use super::{ANSWERS, answers, entries, folder, recordings, situations};
 use crate::programs::Programs;
 
-/// Writes the data of a release, and the output of its programs, to `tests/compat/releases/RELEASE`. Situations that are there already
-/// stay: they never change.
+/// Creates each situation with the programs of a release. Keeps it in `tests/compat/releases/VERSION` if no release has it yet, or if its answers
+/// have something that no recording has. Situations that are there already stay: they never change.
 ///
 /// # Panics
 /// If the release does not do what is expected here.
 pub fn record(programs: &Programs, release: &str) {
     let folder = folder().join(release);
-    for (name, scenario) in SCENARIOS.into_iter().filter(|(name, _)| !folder.join(name).exists()) {
-        let mut session = Session::new(programs);
-        let commands = scenario(&mut session);
-        assert_eq!(session.run("stop"), [""; 0]);
-        let data = folder.with_extension("unfinished");
-        // An interrupted run leaves its data.
-        let _ = remove_dir_all(&data);
-        copy(session.folder(), &data);
-        for path in entries(&data).into_iter().filter(|path| path.extension().is_some_and(|kind| kind == "log")) {
-            remove_file(path).expect("it was copied just now");
+    let data = folder.join("unfinished");
+    let known: BTreeSet<_> = situations().iter().flat_map(|situation| answers(situation).vocabulary()).collect();
+
+    for (name, scenario) in SCENARIOS {
+        if folder.join(name).exists() || !is_possible(name, release) {
+            continue;
         }
-        let mut session = Session::of_copy(programs, &data);
-        let answers = lines(&commands).scan(false, |is_new_cluster, command| {
-            if command.starts_with("start") {
-                *is_new_cluster = command == "start 7";
-            }
-            Some((command.to_owned(), without_varying(session.output_of(command), *is_new_cluster)))
-        });
-        let answers = Transcript(answers.collect()).to_string();
-        write(data.join(ANSWERS), answers).expect("the data was written beside it");
-        create_dir_all(&folder).expect("the folder of the releases is writable");
-        rename(data, folder.join(name)).expect("both are in the same folder");
+        let transcript = create(programs, scenario, &data);
+
+        if recordings(name).is_empty() {
+            println!("{name}: recorded for the first time");
+        } else if let Some((command, word)) = transcript.vocabulary().difference(&known).next() {
+            println!("{name}: recorded again, because `{word}` is new in `{command}`");
+        } else {
+            println!("{name}: nothing is new");
+            remove_dir_all(&data).expect("it was written just now");
+            continue;
+        }
+
+        write(data.join(ANSWERS), transcript.to_string()).expect("the data was written beside it");
+        rename(&data, folder.join(name)).expect("both are in the same folder");
     }
+}
+
+/// Writes the files of a situation to `data`, and returns the answers to its commands.
+fn create(programs: &Programs, scenario: Scenario, data: &Path) -> Transcript {
+    let mut session = Session::new(programs);
+    let commands = scenario(&mut session);
+    assert_eq!(session.run("stop"), [""; 0]);
+
+    // An interrupted run leaves its data.
+    let _ = remove_dir_all(data);
+    copy(session.folder(), data);
+    for path in entries(data).into_iter().filter(|path| path.extension().is_some_and(|kind| kind == "log")) {
+        remove_file(path).expect("it was copied just now");
+    }
+
+    let mut session = Session::of_copy(programs, data);
+    let answers = lines(&commands).scan(false, |is_new_cluster, command| {
+        if command.starts_with("start") {
+            *is_new_cluster = command == "start 7";
+        }
+        Some((command.to_owned(), without_varying(session.output_of(command), *is_new_cluster)))
+    });
+    Transcript(answers.collect())
 }
 
 /// Removes the fields that differ from run to run: remaining lifetimes, listen addresses, terms, texts for people, and after a restore the

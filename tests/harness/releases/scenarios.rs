@@ -8,7 +8,9 @@ use serde_json::Value;
 use super::commands::commands;
 use super::redis_commands::{CHANGE, CHANGE_FIELDS, LOAD_SCRIPT, READ, READ_FIELDS, WRITE, WRITE_FIELDS};
 use super::session::Session;
-use super::trouble_commands::{INTERRUPT_REVERTS, QUOTAS, RESUME_REVERTS, ROLL_BACK, START_OUTDATED};
+use super::trouble_commands::{
+    FORK, INTERRUPT_REVERTS, QUOTAS, RESUME_REVERTS, ROLL_BACK, START_FORKED, START_OUTDATED, START_SET_ASIDE,
+};
 use super::{archive_commands, entries, init_commands};
 use crate::patience::eventually;
 
@@ -22,7 +24,7 @@ const TRIES: u32 = 2_000;
 /// Creates a situation in an empty folder, and returns the commands to record, one a line.
 pub(super) type Scenario = fn(&mut Session) -> String;
 
-pub(super) const SCENARIOS: [(&str, Scenario); 18] = [
+pub(super) const SCENARIOS: [(&str, Scenario); 21] = [
     ("log", log),
     ("snapshot", snapshot),
     ("backup", backup),
@@ -40,8 +42,16 @@ pub(super) const SCENARIOS: [(&str, Scenario); 18] = [
     ("redis-fields", redis_fields),
     ("outdated", outdated),
     ("revert", revert),
+    ("reused", reused),
+    ("set-aside", set_aside),
+    ("forked", forked),
     ("commands", commands),
 ];
+
+/// Whether the programs of a release can create a situation. Only 0.1.6 marks a fork.
+pub(super) fn is_possible(situation: &str, release: &str) -> bool {
+    situation != "forked" || release == "0.1.6"
+}
 
 /// The commands in `text`, one a line.
 pub(super) fn lines(text: &str) -> impl Iterator<Item = &str> {
@@ -161,14 +171,20 @@ fn begin_snapshot(session: &mut Session) -> String {
 
 /// Writes with the command `ctl` until no entry that node 1 has now is left in its log.
 fn fill_until_compacted(session: &mut Session, ctl: &str) {
-    let is_segment = |path: &PathBuf| path.file_name().is_some_and(|name| name.to_string_lossy().starts_with("log-"));
-    let last_segment = entries(&session.folder().join("n1")).into_iter().rfind(is_segment);
-    let last_segment = last_segment.expect("the log has a segment");
+    let last_segment = last_segment(session);
     let mut tries = 0..TRIES;
     while last_segment.exists() {
         tries.next().expect("the log is compacted");
         session.run(&format!("{ctl} set filler $(printf '%0300d' 0)"));
     }
+}
+
+/// The file to which node 1 appends.
+fn last_segment(session: &Session) -> PathBuf {
+    let is_segment = |path: &PathBuf| {
+        path.extension().is_none() && path.file_name().is_some_and(|name| name.to_string_lossy().starts_with("log-"))
+    };
+    entries(&session.folder().join("n1")).into_iter().rfind(is_segment).expect("the log has a segment")
 }
 
 /// A backup alone.
@@ -526,4 +542,81 @@ fn revert(session: &mut Session) -> String {
     assert_eq!(session.run(&format!("redis PERSIST {journal}")), [r#"{"reply":"1"}"#]);
 
     format!("start 1 {QUOTAS}\n({AWAIT_LEVEL}) > /dev/null\n{RESUME_REVERTS}")
+}
+
+// --- the situations since 0.1.6, which reuses the files of its log, sets data aside, and marks forks -----------------
+
+/// A single node whose segments have tags. The last one is in a reused file, so batches of a compacted segment follow its end.
+fn reused(session: &mut Session) -> String {
+    let member = session.cluster().member(1);
+    session.run(&format!("start 1 --cluster {member} {SNAPSHOTS}"));
+    session.run(AWAIT_LEVEL);
+    write_one_of_each(session);
+
+    let mut tries = 0..TRIES;
+    loop {
+        while !has_earlier_batches(&last_segment(session)) {
+            tries.next().expect("a file is reused");
+            session.run("raftctl set filler $(printf '%0300d' 0)");
+        }
+
+        // The node's own entries may overwrite those batches until it has stopped.
+        session.run("stop");
+        if has_earlier_batches(&last_segment(session)) {
+            break;
+        }
+        session.run(&format!("start 1 {SNAPSHOTS}"));
+    }
+
+    let commands = "
+        raftctl scan
+        raftctl incr visits
+        stop
+        raftd verify --data-dir n1 > /dev/null
+        start 1
+        raftctl get visits
+        stop
+        ";
+    format!("{}start 1 {SNAPSHOTS}{commands}", files("n1"))
+}
+
+/// Whether a segment has a sector that holds data and whose tag names another segment. The offsets are in `formats-storage.md`.
+fn has_earlier_batches(segment: &Path) -> bool {
+    let bytes = read(segment).expect("the last segment is not compacted");
+    let own_tag = bytes.get(56..60);
+
+    bytes.chunks(512).skip(1).any(|sector| {
+        let has_data = sector.iter().take(504).any(|byte| *byte != 0);
+        has_data && sector.get(504..508) != own_tag
+    })
+}
+
+fn begin_with_three_nodes(session: &mut Session) {
+    let list = [1, 2, 3].map(|id| session.cluster().member(id)).join(",");
+    session.run(&format!("start 1 2 3 --cluster {list} {SMALL}"));
+    session.run(AWAIT_LEVEL);
+}
+
+/// Three nodes, one of which was rolled back, has set its data aside, and has rejoined as a new disk.
+fn set_aside(session: &mut Session) -> String {
+    begin_with_three_nodes(session);
+    run_all(session, ROLL_BACK);
+
+    // Node 3 exits once the others have a leader without it.
+    session.run(&format!("start 2 {SMALL}"));
+    session.cluster().node(3).wait();
+    session.run(&format!("start 3 {SMALL}"));
+    session.run("settle");
+
+    format!("{}{START_SET_ASIDE}", files("n3/set-aside-*"))
+}
+
+/// Three nodes, two of which were rolled back and have continued. Node 1 has a write that they lack, and the mark of a fork.
+fn forked(session: &mut Session) -> String {
+    begin_with_three_nodes(session);
+    run_all(session, FORK);
+
+    let mark = session.folder().join("n1/forked");
+    eventually(|| mark.exists());
+    format!("{}{START_FORKED}", files("n1"))
 }

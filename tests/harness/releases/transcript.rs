@@ -8,6 +8,7 @@
 //!
 //! `? N` is the exit status, unless it is 0. Only what is recorded is compared.
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use serde_json::Value;
@@ -45,6 +46,34 @@ impl Transcript {
         }
         Self(steps)
     }
+
+    /// Each command, paired with each of its own words and each word that programs rely on in its output.
+    ///
+    /// Two recordings of a situation have the same vocabulary unless a command, a field or a metric was added.
+    pub(super) fn vocabulary(&self) -> BTreeSet<(String, String)> {
+        let mut vocabulary = BTreeSet::new();
+        for (command, output) in &self.0 {
+            let command = Vec::from_iter(lasting_words(command)).join(" ");
+
+            let mut texts = vec![command.clone()];
+            texts.extend(output.json().iter().map(Value::to_string));
+            texts.extend(output.words().iter().map(|line| line.join(" ")));
+
+            for word in texts.iter().flat_map(|text| lasting_words(text)) {
+                vocabulary.insert((command.clone(), word.to_owned()));
+            }
+        }
+        vocabulary
+    }
+}
+
+/// The words of a text without its numbers, times, hashes and IDs, which differ from run to run.
+fn lasting_words(text: &str) -> impl Iterator<Item = &str> {
+    let words = text.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
+    words.filter(|word| {
+        let is_hex = word.chars().all(|letter| letter.is_ascii_hexdigit());
+        !is_hex && !word.starts_with(char::is_numeric)
+    })
 }
 
 impl std::fmt::Display for Transcript {
@@ -129,6 +158,19 @@ mod tests {
     fn a_transcript_is_parsed_as_it_was_written() {
         let text = "$ raftctl get a\n? 1\n{\"ok\":true}\n$ stop\n$ raftd log\nindex=1 term=1\n";
         assert_eq!(Transcript::parse(text).to_string(), text);
+    }
+
+    #[test]
+    fn only_new_commands_and_names_add_to_the_vocabulary() {
+        let vocabulary = |text| Transcript::parse(text).vocabulary();
+        let recorded = vocabulary("$ show --to 7\n{\"ok\":true,\"term\":1}\nlog: hash=a0b5 metric=up");
+
+        let another_run = "$ show --to 12\n{\"term\":2,\"ok\":true}\nthe log: hash=ffee metric=up";
+        assert_eq!(vocabulary(another_run), recorded);
+
+        for new in ["$ stop", "$ show --to 7 --all", "$ show --to 7\n{\"level\":8}", "$ show --to 7\nmetric=load"] {
+            assert!(!vocabulary(new).is_subset(&recorded), "{new}");
+        }
     }
 
     #[test]
