@@ -5,9 +5,12 @@
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
+use raft_node::cluster::Trouble;
 use raftd_local::cargo::workspace_root;
+use raftd_tests::http;
+use raftd_tests::patience::until;
 use raftd_tests::programs::programs;
-use raftd_tests::releases::{check, recordings, situations, untried_flags};
+use raftd_tests::releases::{Session, check, recordings, situations, untried_flags};
 
 /// There are about a hundred situations. All at once would overload a small machine, and recorded timeouts would elapse.
 const CONCURRENT_CHECKS: usize = 8;
@@ -23,6 +26,19 @@ fn data_and_commands_of_every_release_keep_working() {
         let failed = checks.into_iter().filter_map(|check| check.join().err()).count();
         assert_eq!(failed, 0, "situations with changed answers, see above");
     });
+}
+
+/// The recorded answers show that the node takes no part and keeps its data. They cannot hold its reason, whose text may change.
+#[test]
+fn a_node_with_the_mark_of_a_fork_reports_it() {
+    let [situation] = &recordings("forked")[..] else { panic!("one release marks forks") };
+    let mut session = Session::of_copy(programs(), situation);
+
+    // Without peers, only the mark can show the fork.
+    session.run("start 1");
+    let address = session.cluster().address(1);
+    let readiness = || http::get(&address, "/readyz?verbose").unwrap();
+    until(readiness, |(status, body)| *status == 503 && body.contains(&Trouble::Forked.to_string()));
 }
 
 /// The next release is recorded with every flag that users can rely on.
