@@ -3,7 +3,7 @@
 name: raftd
 
 x-node: &node
-  image: raftd:0.1.6
+  image: raftd:0.1.7
   pull_policy: never
   restart: unless-stopped
   mem_limit: 1g

@@ -6,7 +6,7 @@ nameOverride: ""
 fullnameOverride: ""
 
 # Build it from the Dockerfile beside this chart, and push it to your registry.
-image: raftd:0.1.6
+image: raftd:0.1.7
 imagePullPolicy: ""
 imagePullSecrets: []
 
