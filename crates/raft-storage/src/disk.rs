@@ -197,6 +197,15 @@ pub trait DiskFile {
     /// the system.
     fn reserve(&mut self, size_bytes: u64) -> io::Result<()>;
 
+    /// Shortens the file to `size_bytes`, if this disk can.
+    ///
+    /// # Errors
+    /// Those of the system.
+    #[doc(hidden)]
+    fn truncate(&mut self, _size_bytes: u64) -> io::Result<()> {
+        Ok(())
+    }
+
     /// Makes all earlier writes durable, and the file size needed to read them (`fdatasync`).
     ///
     /// # Errors

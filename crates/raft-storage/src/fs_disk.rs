@@ -351,6 +351,10 @@ impl DiskFile for FsFile {
         }
     }
 
+    fn truncate(&mut self, size_bytes: u64) -> io::Result<()> {
+        self.file.set_len(size_bytes)
+    }
+
     fn sync_data(&mut self) -> io::Result<()> {
         self.file.sync_data()
     }

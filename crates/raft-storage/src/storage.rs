@@ -460,6 +460,23 @@ impl<D: Disk> Storage<D> {
         if matches!(marked, Err(WriteError::NoSpace { .. })) { Ok(()) } else { marked }
     }
 
+    /// Like [`Storage::mark_idle`], for the end of the process. It also cuts compacted data off the last segment, whose new size
+    /// shows a copying tool that it has changed. Freeing those blocks would stall the writes of a running server.
+    ///
+    /// # Errors
+    /// As [`Storage::mark_idle`].
+    #[doc(hidden)]
+    pub fn mark_stopped(&mut self) -> Result<(), WriteError> {
+        self.mark_idle()?;
+        // On a full disk, another program could take the space that the next start needs.
+        if !self.has_space() {
+            return Ok(());
+        }
+
+        let cut = self.guarded(|storage| storage.log.cut_old_tail());
+        if matches!(cut, Err(WriteError::NoSpace { .. })) { Ok(()) } else { cut }
+    }
+
     fn log_and_context(&mut self) -> (&mut LogWriter<D::File>, WriterContext<'_, D>) {
         let Self { disk, random, hard_state, log, is_always_aligned, tags_level, ballast, .. } = self;
         (

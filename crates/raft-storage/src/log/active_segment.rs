@@ -29,6 +29,8 @@ pub(crate) struct ActiveSegment<F> {
     pub(super) end: u64,
     /// Where the durable filler after `end` ends.
     pub(super) filled_to: u64,
+    /// Whether the file may still end with the sectors of an earlier segment.
+    has_old_tail: bool,
     /// For a step of filler. Writes wait for that step, and would wait as long again for new memory.
     buffer: Vec<u8>,
 }
@@ -46,7 +48,9 @@ impl<F: DiskFile> ActiveSegment<F> {
 
         // A reused file may be much longer. What lies beyond any torn batch is filled again when it is needed.
         let filled_to = last.header.unit.up(last.file_bytes).min(last.end + last.header.reach());
-        let mut segment = Self { file, path, header: last.header, end: last.end, filled_to, buffer: Vec::new() };
+        let has_old_tail = last.header.has_tags && last.file_bytes > filled_to;
+        let mut segment =
+            Self { file, path, header: last.header, end: last.end, filled_to, has_old_tail, buffer: Vec::new() };
 
         let batch_at = last.end - last.last_batch.len() as u64;
         segment.file.write_at(batch_at, &last.last_batch).map_err(cannot_write("write", segment.path.clone()))?;
@@ -97,6 +101,18 @@ impl<F: DiskFile> ActiveSegment<F> {
             return Ok(());
         }
         self.fill_to(self.step_end(wanted, MAX_STEP_BYTES).min(segment_bytes))
+    }
+
+    /// Cuts off what a reused file holds beyond the log, except the unit of filler that must follow the last batch. A crash leaves
+    /// the file short, or long with filler or zeros, and recovery accepts each of these.
+    pub(super) fn cut_old_tail(&mut self) -> Result<(), WriteError> {
+        if !std::mem::take(&mut self.has_old_tail) {
+            return Ok(());
+        }
+
+        self.filled_to = self.end + self.header.unit.bytes();
+        self.file.truncate(self.filled_to).map_err(cannot_make_room("truncate", self.path.clone()))?;
+        self.file.sync_data().map_err(cannot_make_room("sync", self.path.clone()))
     }
 
     /// The first end of a step at or after `offset`. All servers write about the same bytes, so the segment's random ID shifts its
@@ -161,7 +177,8 @@ pub(super) fn reuse_file<D: Disk>(
 
     let path = put_in_place(disk, &temporary, header.number)?;
     let end = header.unit.first_batch_at();
-    let segment = ActiveSegment { file, path, header, end, filled_to: spare.filled_to, buffer: Vec::new() };
+    let segment =
+        ActiveSegment { file, path, header, end, filled_to: spare.filled_to, has_old_tail: true, buffer: Vec::new() };
     Ok((segment, header.first_end()))
 }
 
@@ -194,7 +211,8 @@ impl<F: DiskFile> NewSegment<F> {
         file.write_at(0, &header.encode()).map_err(cannot_make_room("write", path.clone()))?;
         file.bypass_cache();
         let end = header.unit.first_batch_at();
-        let mut segment = ActiveSegment { file, path, header, end, filled_to: SECTOR, buffer: Vec::new() };
+        let mut segment =
+            ActiveSegment { file, path, header, end, filled_to: SECTOR, has_old_tail: false, buffer: Vec::new() };
         segment.fill_to(MAX_STEP_BYTES.min(segment_bytes))?;
 
         let mut batch = BatchBuilder::default();

@@ -187,6 +187,11 @@ impl<F: DiskFile> LogWriter<F> {
         self.segment.fill_ahead(self.segment_bytes())
     }
 
+    /// Shortens the active segment, if its file is a reused one.
+    pub(crate) fn cut_old_tail(&mut self) -> Result<(), WriteError> {
+        self.segment.cut_old_tail()
+    }
+
     /// The size of the active segment.
     const fn segment_bytes(&self) -> u64 {
         self.segment.header.unit.segment_bytes(self.segment_bytes)

@@ -429,6 +429,10 @@ impl DiskFile for MemFile {
         Ok(())
     }
 
+    fn truncate(&mut self, size_bytes: u64) -> io::Result<()> {
+        self.set_len(size_bytes)
+    }
+
     fn sync_data(&mut self) -> io::Result<()> {
         let mut state = self.disk.lock();
         state.syncs += 1;

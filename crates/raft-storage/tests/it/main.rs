@@ -26,6 +26,7 @@ mod snapshot_helpers;
 mod snapshots;
 mod spares;
 mod stale_tail;
+mod stopping;
 mod streaming;
 mod torn_block;
 mod torn_last_batch;

@@ -158,7 +158,7 @@ fn work<D: Disk>(
     } else {
         storage.record_commit();
     }
-    if queue.waiting() > 0 { queue.retry(storage).map(drop) } else { storage.mark_idle() }
+    if queue.waiting() > 0 { queue.retry(storage).map(drop) } else { storage.mark_stopped() }
 }
 
 enum Wakeup {
