@@ -5,11 +5,14 @@
 //! | [`read_log`], [`stream_log`] | `raftd log`, `raftd replay` | fails |
 //! | [`verify`] | `raftd verify` | reports it, and continues with the next file |
 //! | [`survey`] | `raftd recover` | reads past it |
+//!
+//! Each of them refuses a directory in which any file has a later format.
 
 use std::ops::RangeInclusive;
 
 use raft_core::{Entry, HardState, Incarnation, LogIndex, LogPosition, NodeId, Snapshot};
 
+use crate::SECTOR_BYTES;
 use crate::directory::{self, Directory};
 use crate::disk::{Disk, DiskFile};
 use crate::error::{Corruption, OpenError, SnapshotError, cannot_open, corrupt};
@@ -22,10 +25,10 @@ use crate::log::lookup::LogReader;
 use crate::log::recovery::{self, TornTail};
 use crate::log::replay::ReplayedLog;
 use crate::log::salvage::{MAX_POSSIBLE_INDEX, SalvagedLog};
-use crate::log::segment;
+use crate::log::segment::{self, SegmentHeader};
 use crate::log::stream::{LOADED_BYTES, LogStream};
 use crate::marks::{self, Mark};
-use crate::snapshot::{DAMAGED_SUFFIX, Snapshots};
+use crate::snapshot::{self, DAMAGED_SUFFIX, Snapshots};
 
 /// What a stopped server's directory holds.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,6 +56,7 @@ pub struct Contents {
 /// # Errors
 /// [`OpenError`]; [`OpenError::NotInitialised`] if no server has run on the directory.
 pub fn read_log<D: Disk>(mut disk: D) -> Result<Contents, OpenError> {
+    check_formats(&mut disk)?;
     let (contents, log) = read_contents(&mut disk, None)?;
     Ok(Contents { entries: log.entries, ..contents })
 }
@@ -62,6 +66,7 @@ pub fn read_log<D: Disk>(mut disk: D) -> Result<Contents, OpenError> {
 /// # Errors
 /// As [`read_log`].
 pub fn stream_log<D: Disk>(mut disk: D) -> Result<(Contents, LogStream<D>), OpenError> {
+    check_formats(&mut disk)?;
     let (contents, log) = read_contents(&mut disk, Some(LOADED_BYTES))?;
     let reader = LogReader::new(disk, contents.identity);
     Ok((contents, LogStream { reader, log }))
@@ -74,6 +79,41 @@ fn read_contents<D: Disk>(disk: &mut D, max_log_bytes: Option<usize>) -> Result<
     let base = log.base;
     let torn = last_segment.torn;
     Ok((Contents { identity, formation, hard_state, incarnation, snapshot, base, entries: Vec::new(), torn }, log))
+}
+
+/// Fails if a file has a later format, which would otherwise pass for corruption that a reader can skip. Any other error is left to
+/// that reader.
+fn check_formats<D: Disk>(disk: &mut D) -> Result<(), OpenError> {
+    let names = directory::list(disk)?;
+    let mut errors = vec![
+        hard_state::read_slots(disk).err(),
+        identity_file::FILE.check(disk, false).err(),
+        formation::FILE.check(disk, false).err(),
+    ];
+    errors.extend(names.iter().map(|name| error_in_header(disk, name)));
+
+    let is_of_version = |error: &OpenError| {
+        matches!(error, OpenError::UnknownVersion { .. } | OpenError::Snapshot(SnapshotError::UnknownVersion { .. }))
+    };
+    errors.into_iter().flatten().find(is_of_version).map_or(Ok(()), Err)
+}
+
+/// Returns why the header of a segment or a snapshot is rejected; `None` for any other file, and for one that cannot be read.
+fn error_in_header<D: Disk>(disk: &mut D, name: &str) -> Option<OpenError> {
+    let is_segment = segment::number_in(name).is_some();
+    if !is_segment && !snapshot::is_snapshot(name.strip_suffix(DAMAGED_SUFFIX).unwrap_or(name)) {
+        return None;
+    }
+
+    let mut header = [0; SECTOR_BYTES];
+    disk.open(name).ok()??.read_at(0, &mut header).ok()?;
+
+    let path = disk.describe(name);
+    if is_segment {
+        SegmentHeader::decode(path, &header).err()
+    } else {
+        snapshot::decode_header(&path, &header).err().map(OpenError::from)
+    }
 }
 
 /// The feature level of a stopped server's directory ([`crate::Storage::feature_level`]); 0 if no server has run there,
@@ -135,7 +175,7 @@ pub struct Survey {
 /// Reads what is left in a directory, however corrupt it is.
 ///
 /// # Errors
-/// If a call to the system fails, or nothing says whose directory it is.
+/// If a call to the system fails, a file has a later format, or nothing says whose directory it is.
 pub fn survey<D: Disk>(disk: D) -> Result<Survey, OpenError> {
     survey_from(disk, LogIndex(0)).map(|(survey, _)| survey)
 }
@@ -149,6 +189,8 @@ pub fn survey_from<D: Disk>(
     first_loaded: LogIndex,
 ) -> Result<(Survey, Vec<RangeInclusive<LogIndex>>), OpenError> {
     let disk = &mut disk;
+    check_formats(disk)?;
+
     let slot = if_readable(hard_state::read(disk))?.flatten();
     let identity = find_identity(disk, slot, slot.is_none())?;
     // After a rollback, the hard state says nothing about how far the server had come.
@@ -230,6 +272,8 @@ pub struct VerifiedLog {
 /// [`OpenError`], for corruption only if nothing says whose directory it is.
 pub fn verify<D: Disk>(mut disk: D, report: &mut dyn FnMut(&str)) -> Result<Verified, OpenError> {
     let disk = &mut disk;
+    check_formats(disk)?;
+
     let names = directory::list(disk)?;
     let mut found = Vec::new();
     report(&disk.describe(hard_state::FILE_NAME));

@@ -15,6 +15,7 @@ mod verify;
 use std::path::Path;
 
 use kv_service::KvMachine;
+use kv_store::FEATURE_LEVEL;
 use raft_core::{Entry, LogIndex, Payload};
 use raft_node::{SnapshotWorker, StateMachine};
 use raft_storage::{Contents, FsDisk, LogStream, stream_log};
@@ -27,6 +28,7 @@ pub(crate) use self::new_cluster::summary;
 use self::output::note;
 pub use self::output::to_stdout;
 use crate::error::ToolError;
+use crate::other_machine;
 
 /// Runs an offline tool. `load` reads a configuration file, whose format only the server knows.
 pub fn run<E: From<ToolError>>(tool: &Tool, load: impl FnOnce(&Path) -> Result<NodeSettings, E>) -> Result<(), E> {
@@ -64,6 +66,23 @@ fn apply_entry(machine: &mut KvMachine, Entry { position, stamp, payload }: &Ent
     }
 }
 
+/// Opens the directory of a stopped node, unless its commands are those of a later release.
+fn open_stopped(path: &Path) -> Result<FsDisk, ToolError> {
+    let level = raft_storage::feature_level(FsDisk::open_read_only(path)?)?;
+    // The levels of another program say nothing about raftd's.
+    if level > FEATURE_LEVEL && !other_machine::is_in(path) {
+        return Err(later_level(path, level));
+    }
+    Ok(FsDisk::open_read_only(path)?)
+}
+
+fn later_level(path: &Path, level: u32) -> ToolError {
+    ToolError::directory_refused(format!(
+        "{} has feature level {level}, this program supports up to {FEATURE_LEVEL}; use the release that wrote it, or a later one",
+        path.display()
+    ))
+}
+
 /// The data directory of a stopped node.
 struct StoppedNode {
     contents: Contents,
@@ -75,7 +94,7 @@ struct StoppedNode {
 impl StoppedNode {
     /// Reads the directory. A torn write is reported on standard error.
     fn read(path: &Path) -> Result<Self, ToolError> {
-        let disk = FsDisk::open_read_only(path)?;
+        let disk = open_stopped(path)?;
         let (contents, log) = stream_log(disk.clone())?;
         if let Some(torn) = &contents.torn {
             note(format_args!(

@@ -1,4 +1,5 @@
-//! `raftd recover` on nodes whose logs have branches: it lists them and uses the chosen one.
+//! `raftd recover` on nodes whose logs have branches: it lists them and uses the chosen one. Like the other tools, it refuses what
+//! a later release has written.
 
 #![allow(clippy::unwrap_used, clippy::indexing_slicing)]
 
@@ -147,4 +148,66 @@ fn an_overwritten_branch_is_not_offered() {
     assert!(survey.contains("together they hold everything up to entry 5@3: revision=5 keys=1 "), "{survey}");
     assert!(survey.contains("no entry is known to be missing"), "{survey}");
     assert!(!survey.contains("--branch"), "{survey}");
+}
+
+/// Appends the entry by which a later release raises the feature level.
+fn raise_level_beyond_ours(data: &Path) {
+    let (mut storage, recovered) =
+        Storage::open(FsDisk::open(data).unwrap(), Options::new(NodeId::new(1).unwrap())).unwrap();
+    let configuration = storage.formation().unwrap().configuration.clone();
+    let last = recovered.entries.last().unwrap();
+
+    let entry = Entry {
+        position: LogPosition::new(last.position.term, last.position.index.next()),
+        stamp: last.stamp,
+        payload: Payload::Configuration(configuration.with_feature_level(kv_store::FEATURE_LEVEL + 1)),
+    };
+    let write = Write {
+        number: WriteNumber(1),
+        hard_state: None,
+        restart_after: None,
+        truncate_from: None,
+        entries: vec![entry],
+    };
+    storage.append(&[write]).unwrap();
+}
+
+#[track_caller]
+fn check_refused(tool: &[&str], path: &Path, code: i32, reason: &str) {
+    let output = Command::new(env!("CARGO_BIN_EXE_raftd")).args(tool).arg(path).output().unwrap();
+    let error = String::from_utf8(output.stderr).unwrap();
+
+    assert_eq!((output.status.code(), &*output.stdout), (Some(code), &[][..]), "{tool:?}: {error}");
+    assert!(error.contains(reason) && !error.contains("corrupt"), "{tool:?}: {error}");
+}
+
+#[test]
+fn no_tool_reads_what_a_later_release_has_written() {
+    let folder = TempDir::new().unwrap();
+    let paths = stopped(&folder, [&ACKNOWLEDGED; 3]);
+    let (of_level, of_format) = (&paths[0], &paths[1]);
+    let level = format!("has feature level {}, this program supports", kv_store::FEATURE_LEVEL + 1);
+
+    raise_level_beyond_ours(of_level);
+    let segment = of_format.join("log-00000000000000000001");
+    let mut bytes = fs::read(&segment).unwrap();
+    bytes[8] = 9;
+    let checksum = crc32c::crc32c(&bytes[..508]);
+    bytes[508..512].copy_from_slice(&checksum.to_le_bytes());
+    fs::write(segment, bytes).unwrap();
+
+    for tool in ["log", "replay", "verify", "recover"] {
+        check_refused(&[tool, "--data-dir"], of_level, 3, &level);
+        check_refused(&[tool, "--data-dir"], of_format, 3, "has format version 9");
+    }
+
+    fs::remove_file(of_level.join("hard-state")).unwrap();
+    check_refused(&["recover", "--data-dir"], of_level, 3, &level);
+
+    let (backup, new) = (folder.path().join("backup"), folder.path().join("new"));
+    fs::write(&backup, [kv_store::SNAPSHOT_VERSION + 1; 100]).unwrap();
+    let restore =
+        ["restore", "--data-dir", new.to_str().unwrap(), "--id", "1", "--cluster", "1=127.0.0.1:7001", "--from"];
+    check_refused(&restore, &backup, 4, "upgrade this server");
+    assert!(!new.exists());
 }

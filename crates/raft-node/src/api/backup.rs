@@ -192,7 +192,8 @@ pub fn restore_as_durable<A: App>(
 /// The new cluster gets all entries of the survivor, also those that were never acknowledged. Continue as after [`restore`].
 ///
 /// # Errors
-/// If the old directory is in use or corrupt, or the new one is not empty. Starting the old node once repairs corruption.
+/// If the old directory is in use, corrupt or of a later version, or the new one is not empty. Starting the old node once repairs
+/// corruption.
 pub fn recover<M: StateMachine>(
     old_directory: impl AsRef<Path>,
     config: &NodeConfig,
@@ -201,6 +202,15 @@ pub fn recover<M: StateMachine>(
     check_unused(config)?;
     let disk = FsDisk::open_read_only(old_directory.as_ref())?;
     let old = raft_storage::read_log(disk.clone())?;
+    let level = raft_storage::feature_level(disk.clone())?;
+    let supported = machine.feature_levels().supported;
+    if level > supported {
+        let reason = format!(
+            "it supports feature levels up to {supported}, and the directory has level {level}; use the version that wrote it"
+        );
+        return Err(BackupError::Machine(reason.into()));
+    }
+
     let not_formed = || OpenError::NotInitialised { path: old_directory.as_ref().display().to_string() };
     let formation = old.formation.as_ref().filter(|formation| formation.formed).ok_or_else(not_formed)?;
 

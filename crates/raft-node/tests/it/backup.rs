@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-use raft_node::{BackupError, Durable, MemberRequest, Node, NodeConfig, StartError, Typed};
+use raft_node::{BackupError, Durable, FeatureLevels, MemberRequest, Node, NodeConfig, StartError, Typed};
 use tempfile::TempDir;
 
 use crate::cluster::n;
@@ -87,6 +87,22 @@ async fn a_wrong_backup_or_directory_is_refused_before_anything_is_created() {
     raft_node::restore::<List>(&file, &config).unwrap();
     let restored = Node::start(config, List::default()).unwrap();
     assert_eq!(restored.handle().read(TIMEOUT, |list| list.numbers.clone()).await.unwrap(), [7]);
+}
+
+#[tokio::test]
+async fn only_a_version_that_supports_its_level_recovers_a_directory() {
+    let (directory, folder) = (TempDir::new().unwrap(), TempDir::new().unwrap());
+    let later = || List::supporting(FeatureLevels::up_to(1));
+    let node = Node::start(single_node_config(&directory), later()).unwrap();
+    eventually(async || node.handle().read(TIMEOUT, |list| list.level).await == Ok(1)).await;
+    node.shutdown().await.unwrap();
+
+    let config = NodeConfig::alone(folder.path().join("new"));
+    let error = raft_node::recover(directory.path(), &config, List::default()).unwrap_err();
+    assert!(error.to_string().contains("the directory has level 1"), "{error}");
+    assert!(!config.data_dir.exists());
+
+    raft_node::recover(directory.path(), &config, later()).unwrap();
 }
 
 #[tokio::test]

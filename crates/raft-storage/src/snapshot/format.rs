@@ -90,7 +90,7 @@ pub(super) fn encode_header(identity: Identity) -> [u8; SECTOR_BYTES] {
 }
 
 /// Returns the directory that the file belongs to.
-pub(super) fn decode_header(path: &str, bytes: &[u8; SECTOR_BYTES]) -> Result<Identity, SnapshotError> {
+pub(crate) fn decode_header(path: &str, bytes: &[u8; SECTOR_BYTES]) -> Result<Identity, SnapshotError> {
     let corrupt = |what: &str| SnapshotError::Damaged { path: path.to_owned(), offset: 0, what: what.to_owned() };
     let (covered, stated) = bytes.split_at(CRC_AT);
     if stated != crc32c::crc32c(covered).to_le_bytes() {

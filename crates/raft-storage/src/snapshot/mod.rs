@@ -17,7 +17,7 @@ use crate::identity::Identity;
 use crate::small_file::remove_file;
 
 pub use self::format::MAX_SNAPSHOT_CHUNK_BYTES;
-pub(crate) use self::format::{DAMAGED_SUFFIX, covered_by, is_partial, is_snapshot, name_of};
+pub(crate) use self::format::{DAMAGED_SUFFIX, covered_by, decode_header, is_partial, is_snapshot, name_of};
 use self::format::{RECEIVED_PREFIX, position_in};
 use self::reader::Source;
 pub use self::reader::{SnapshotPiece, SnapshotPlace, SnapshotReader};

@@ -12,6 +12,7 @@ mod flipped_byte;
 mod full_disk;
 mod golden;
 mod helpers;
+mod later_format;
 mod lost_names;
 mod missing_batch;
 mod reading_back;

@@ -15,15 +15,16 @@ use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 
 use kv_service::KvMachine;
+use kv_store::FEATURE_LEVEL;
 use raft_core::{ClusterId, Configuration, Entry, LogIndex, LogPosition, NodeId, Payload, Snapshot, Term};
 use raft_node::{RestoreFailure, StateMachine, restore_machine};
 use raft_storage::{FsDisk, Snapshots, Survey, survey_from};
 
 use self::merge::{Base, MergedLog, merge};
-use super::apply_entry;
 use super::flags::AllRecoverFlags;
 use super::new_cluster::{FirstNode, summary};
 use super::output::{note, progress, to_stdout};
+use super::{apply_entry, later_level, open_stopped};
 use crate::error::ToolError;
 use crate::other_machine;
 
@@ -41,6 +42,7 @@ pub(super) fn run(request: &AllRecoverFlags, node: Option<FirstNode>) -> Result<
     let covered = snapshot.as_ref().map_or(LogIndex(0), |(_, snapshot, _)| snapshot.last.index);
     for directory in &mut directories {
         (directory.found, _) = survey_from(directory.disk.clone(), covered)?;
+        directory.check_levels()?;
     }
     let (found, base_state) = Recovered::from_all(&directories, snapshot);
     to_stdout(|output| report::write_holdings(output, cluster, &directories))?;
@@ -89,10 +91,29 @@ impl<'a> Surveyed<'a> {
     /// Loads no entries yet.
     fn read(path: &'a PathBuf) -> Result<Self, ToolError> {
         other_machine::refuse(path)?;
-        let disk = FsDisk::open_read_only(path)?;
+        let disk = open_stopped(path)?;
         progress().report(format_args!("reading {}", path.display()));
         let (found, readable) = survey_from(disk.clone(), LogIndex(u64::MAX))?;
         Ok(Self { path, disk, found, readable })
+    }
+
+    /// Checks the feature levels in its snapshots and loaded entries. Its hard state, which has the highest, may be lost.
+    fn check_levels(&self) -> Result<(), ToolError> {
+        let Survey { identity, snapshots, set_aside, stretches, .. } = &self.found;
+
+        let mut files = Snapshots::new(self.disk.clone(), *identity);
+        let mut readers: Vec<_> = snapshots.iter().map(|last| files.open_data(*last)).collect();
+        readers.extend(set_aside.iter().map(|last| files.open_set_aside(*last)));
+        let of_snapshots = readers.iter().flatten().map(|reader| &reader.snapshot().configuration);
+
+        let entries = stretches.iter().flat_map(|fragment| &fragment.entries);
+        let of_entries = entries.filter_map(|entry| match &entry.payload {
+            Payload::Configuration(configuration) => Some(configuration),
+            Payload::Noop | Payload::Command(_) => None,
+        });
+
+        let level = of_snapshots.chain(of_entries).map(Configuration::feature_level).max().unwrap_or(0);
+        if level > FEATURE_LEVEL { Err(later_level(self.path, level)) } else { Ok(()) }
     }
 
     /// Whether it has never stored an entry.

@@ -21,6 +21,7 @@ use redis_state::usage::Summary;
 
 use super::flags::VerifyFlags;
 use super::new_cluster::redis_fields;
+use super::open_stopped;
 use super::output::{Progress, note, progress, to_stdout};
 use crate::error::ToolError;
 use crate::other_machine;
@@ -34,7 +35,7 @@ pub(super) fn run(flags: &VerifyFlags) -> Result<(), ToolError> {
         ));
     }
 
-    let disk = FsDisk::open_read_only(&flags.data_dir)?;
+    let disk = open_stopped(&flags.data_dir)?;
     let mut progress = progress();
     let mut verified = verify(disk.clone(), &mut |path| progress.report(format_args!("reading {path}")))?;
     let mut files = Snapshots::new(disk, verified.identity);
