@@ -5,7 +5,7 @@
 //!
 //! - A small message takes no room. The number of calls bounds those.
 //! - Anybody may fill most of the pool. The rest is for connections that hold little beside the message at hand.
-//! - The same goes for the number of calls, and there a call that gives something back counts as a modest one.
+//! - The same goes for the number of calls, and there a probe or a call that gives something back counts as a modest one.
 //!
 //! The responses of streams take no room either. Their senders wait until the client reads, and `shared` keeps equal ones once.
 
@@ -18,6 +18,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use bytes::Bytes;
 use etcd_api::{Code, Method, Status};
+use kv_client::Consistency;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
 use self::shared::SharedResponses;
@@ -45,7 +46,8 @@ const STREAM_BYTES: usize = 128 << 10;
 const CALL_BYTES: usize = 8 << 10;
 /// A connection with no more calls than this is a modest one.
 const MODEST_CALLS: usize = 64;
-/// How many reads of one connection are at the node at a time. Each may bring a page before anything can be refused.
+/// How many reads of one connection are at the node at a time, and how many local ones. Each may bring a page before anything can
+/// be refused.
 const MAX_READS: usize = 256;
 
 /// The limit for one connection where all together may hold `node_bytes`.
@@ -87,6 +89,8 @@ pub struct Account {
     held_bytes: AtomicUsize,
     calls: AtomicUsize,
     reads: Semaphore,
+    /// Apart from the others, which may all be waiting for a leader.
+    local_reads: Semaphore,
     pool: Arc<Pool>,
 }
 
@@ -110,6 +114,7 @@ impl Account {
             held_bytes: AtomicUsize::new(0),
             calls: AtomicUsize::new(0),
             reads: Semaphore::new(MAX_READS),
+            local_reads: Semaphore::new(MAX_READS),
             pool: Arc::clone(pool),
         })
     }
@@ -118,7 +123,8 @@ impl Account {
     pub(crate) fn begin_call(self: &Arc<Self>, method: Method) -> Result<CallSlot, Status> {
         let slot = self.count_call();
 
-        let is_modest = gives_back(method) || self.calls.load(Ordering::Relaxed) <= MODEST_CALLS;
+        let is_probe = matches!(method, Method::Status | Method::HealthCheck);
+        let is_modest = gives_back(method) || is_probe || self.calls.load(Ordering::Relaxed) <= MODEST_CALLS;
         let for_anybody = self.pool.max_bytes / CALL_BYTES;
         let max_calls = if is_modest { 2 * for_anybody } else { for_anybody };
         if self.pool.calls.load(Ordering::Relaxed) > max_calls { Err(errors::TOO_MANY_REQUESTS) } else { Ok(slot) }
@@ -131,11 +137,12 @@ impl Account {
     }
 
     /// Waits until one more read of this connection may go to the node. The earlier ones end whether or not its client reads.
-    pub(crate) async fn turn_to_read(&self) -> SemaphorePermit<'_> {
-        match self.reads.try_acquire() {
+    pub(crate) async fn turn_to_read(&self, consistency: Consistency) -> SemaphorePermit<'_> {
+        let turns = if consistency == Consistency::Local { &self.local_reads } else { &self.reads };
+        match turns.try_acquire() {
             Ok(turn) => turn,
             // Boxed, so that the future of every read stays small.
-            Err(_) => Box::pin(self.reads.acquire()).await.expect("it is never closed"),
+            Err(_) => Box::pin(turns.acquire()).await.expect("it is never closed"),
         }
     }
 

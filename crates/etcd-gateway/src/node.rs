@@ -97,6 +97,7 @@ pub(crate) struct LocalNode {
     joining: Arc<Semaphore>,
     /// With the time of their last use. Each thread has its own, as a connection belongs to the runtime that opened it.
     shared: Mutex<HashMap<(ThreadId, Identity), (Client, Instant)>>,
+    /// With the time at which it was requested.
     view: Mutex<Option<(NodeView, Instant)>>,
     /// Held while the node is asked, so that many calls share one request.
     asking: tokio::sync::Mutex<()>,
@@ -229,19 +230,24 @@ impl LocalNode {
     }
 
     async fn view_if(&self, is_recent: impl Fn(&NodeView, Duration) -> bool) -> Result<NodeView, Status> {
-        let recent = || lock(&self.view).filter(|(view, at)| is_recent(view, at.elapsed())).map(|(view, _)| view);
-        if let Some(view) = recent() {
+        let began = Instant::now();
+        // One that was requested after this call began is as good as its own, so a crowd of calls does not ask one by one.
+        let recent = || lock(&self.view).filter(|(view, at)| *at > began || is_recent(view, began - *at));
+        if let Some((view, _)) = recent() {
             return Ok(view);
         }
+
         let ask = async {
             let _alone = self.asking.lock().await;
-            if let Some(view) = recent() {
+            if let Some((view, _)) = recent() {
                 return Ok(view);
             }
+
+            let requested = Instant::now();
             let status = self.shared_client(&Identity::Anonymous)?.node_status().await;
             let Detailed { found, details, .. } = status.map_err(errors::of)?;
             let view = NodeView::of(&found, &details.unwrap_or_default());
-            *lock(&self.view) = Some((view, Instant::now()));
+            *lock(&self.view) = Some((view, requested));
             Ok(view)
         };
         // Boxed, so that the future of every call stays small.
@@ -272,6 +278,11 @@ impl NodeView {
             has_caught_up: details.own_data.as_ref().is_none_or(|data| data.later_entries.is_none()),
             is_outside: matches!(&*status.role, "removed" | "displaced" | "quarantined"),
         }
+    }
+
+    /// Whether it has served with a leader, and has none now. A member of etcd then still serves what it knows itself.
+    pub(crate) const fn is_cut_off(self) -> bool {
+        self.has_caught_up && !self.has_leader
     }
 
     /// The header of a response at `revision`. An empty store is at revision 1 for etcd's clients.

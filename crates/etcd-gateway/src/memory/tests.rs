@@ -84,6 +84,7 @@ fn a_flood_of_calls_leaves_room_for_modest_connections_and_for_giving_back() {
     for method in [Method::LeaseKeepAlive, Method::LeaseRevoke, Method::Unlock, Method::Resign, Method::DeleteRange] {
         assert!(greedy.begin_call(method).is_ok(), "{method:?}");
     }
+    assert!(greedy.begin_call(Method::Status).is_ok() && greedy.begin_call(Method::HealthCheck).is_ok());
     assert_eq!(flood(Method::DeleteRange).len(), puts.len(), "those are bounded too");
 
     let unread: Vec<_> = puts.into_iter().map(|_| greedy.hold(vec![0]).unwrap()).collect();
@@ -93,10 +94,12 @@ fn a_flood_of_calls_leaves_room_for_modest_connections_and_for_giving_back() {
 }
 
 #[test]
-fn reads_wait_only_for_those_of_their_own_connection() {
+fn reads_wait_only_for_those_of_their_own_connection_and_kind() {
     let pool = pool();
     let greedy = Account::new(&pool);
-    let turns: Vec<_> = (0..=MAX_READS).filter_map(|_| greedy.turn_to_read().now_or_never()).collect();
-    assert!(turns.len() <= MAX_READS);
-    assert!(Account::new(&pool).turn_to_read().now_or_never().is_some());
+    let flood = |kind| (0..=MAX_READS).filter_map(|_| greedy.turn_to_read(kind).now_or_never()).collect::<Vec<_>>();
+
+    let turns = [Consistency::Lease, Consistency::Local].map(flood);
+    assert_eq!(turns.each_ref().map(Vec::len), [MAX_READS; 2]);
+    assert!(Account::new(&pool).turn_to_read(Consistency::Lease).now_or_never().is_some());
 }

@@ -74,7 +74,7 @@ pub(crate) async fn read_one(
     selection: &Selection,
     account: &Arc<Account>,
 ) -> Result<Found, Failure> {
-    let _turn = account.turn_to_read().await;
+    let _turn = account.turn_to_read(pages.consistency()).await;
     let pages = std::slice::from_mut(pages);
     Pages::begin(pages).await?;
     let mut room_bytes = COLLECTED_BYTES;
@@ -87,7 +87,8 @@ pub(crate) async fn read_all(
     reads: &[&WantedRead],
     account: &Arc<Account>,
 ) -> Result<Vec<Found>, Failure> {
-    let _turn = account.turn_to_read().await;
+    let consistency = pages.first().ok_or(errors::FOREIGN_RESULTS)?.consistency();
+    let _turn = account.turn_to_read(consistency).await;
     Pages::begin(pages).await?;
     let mut room_bytes = COLLECTED_BYTES;
     let mut all = Vec::with_capacity(reads.len());

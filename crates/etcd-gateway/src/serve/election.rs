@@ -187,7 +187,7 @@ async fn first_contender(
     name: &[u8],
     at: Option<Revision>,
 ) -> Result<(Option<KeyValue>, Revision), Status> {
-    let _turn = call.account.turn_to_read().await;
+    let _turn = call.account.turn_to_read(Consistency::Lease).await;
     let range = call.client().await?.range(Get::all(queue::keys(name)), at, Consistency::Lease).await;
     let mut range = range.map_err(|error| call.failure(error))?;
 

@@ -23,7 +23,7 @@ pub(crate) async fn range(call: &Call, request: &RangeRequest) -> Result<Answer<
     let (at, consistency) = (revision(request.revision), consistency(call.view, request.serializable));
     let known_count = at.filter(|_| selection.is_page()).and_then(|at| call.node.remainders().count(at, &keys));
     let wanted = Wanted { count: known_count.is_none(), ..selection.wanted() };
-    let mut pages = call.client().await?.pages(keys.clone(), at, wanted, consistency);
+    let mut pages = call.reader(consistency).await?.pages(keys.clone(), at, wanted, consistency);
     let found = reading::read_one(&mut pages, &keys, &selection, &call.account).await;
     let (mut found, long) = found.map_err(|failure| call.read_failure(failure, false))?;
     if let Some(count) = known_count {
@@ -55,7 +55,8 @@ pub(crate) async fn range_stream(call: Call, mut requests: RequestStream, mut si
     let value_part = if selection.has_values { Wanted::WHOLE_VALUES } else { Wanted::NO_VALUES };
     let wanted = Wanted { limit: selection.limit, value_part, ..selection.wanted() };
     let (keys, at) = (keys(&request.key, &request.range_end), revision(request.revision));
-    let mut pages = call.client().await?.pages(keys, at, wanted, consistency(call.view, request.serializable));
+    let consistency = consistency(call.view, request.serializable);
+    let mut pages = call.reader(consistency).await?.pages(keys, at, wanted, consistency);
     while let Some(page) = pages.next().await.map_err(|error| call.failure(error))? {
         let kvs: Vec<_> = page.into_iter().map(|listed| key_value(listed.item)).collect();
         let part = if pages.has_ended() {
@@ -123,8 +124,15 @@ async fn alone<R>(
 pub(crate) async fn txn(call: &Call, request: &TxnRequest) -> Result<Answer<TxnResponse>, Status> {
     let max_operations = call.node.max_txn_operations.get().copied().unwrap_or(txn::MAX_OPERATIONS);
     let op = txn::operation(request, max_operations)?;
-    let (client, taken) = call.writer(message_bytes(request)).await?;
-    let ran = client.run(&op, consistency(call.view, txn::is_serializable(request))).await;
+    let consistency = consistency(call.view, txn::is_serializable(request));
+
+    // The allowance may be taken by writes that wait for a leader.
+    let (client, taken) = if consistency == Consistency::Local {
+        (call.reader(consistency).await?, None)
+    } else {
+        call.writer(message_bytes(request)).await?
+    };
+    let ran = client.run(&op, consistency).await;
     drop(taken);
     let mut ran = ran.map_err(|error| call.failure(error))?;
     let has_written = ran.has_changed;

@@ -135,6 +135,9 @@ pub(crate) async fn time_to_live(
 pub(crate) async fn list(call: Call, _: Empty) -> Result<LeaseLeasesResponse, Status> {
     let mut found = match rights::limited_account(&call).await? {
         Some(_) => list_if_readable(&call).await?,
+        None if call.view.is_cut_off() => {
+            call.plain_client()?.local_leases().await.map_err(|error| call.failure(error))?
+        }
         None => call.client().await?.leases().await.map_err(|error| call.failure(error))?,
     };
 

@@ -4,7 +4,7 @@ use etcd_api::{
     AlarmChange, AlarmMember, AlarmResponse, Code, Empty, HashRequest, HashResponse, HeaderResponse, MoveLeaderRequest,
     Status, StatusResponse, alarm_action, alarm_type,
 };
-use kv_client::ErrorKind;
+use kv_client::{Consistency, ErrorKind};
 use kv_store::protocol::RosterChange;
 
 use super::rights::{require_name, require_root};
@@ -88,7 +88,7 @@ pub(crate) async fn defragment(call: Call, _: Empty) -> Result<HeaderResponse, S
 }
 
 pub(crate) async fn hash(call: Call, request: HashRequest) -> Result<HashResponse, Status> {
-    let found = call.client().await?.node_state_hash(revision(request.revision)).await;
+    let found = call.reader(Consistency::Local).await?.node_state_hash(revision(request.revision)).await;
     let ((at, hash), header) = (found.map_err(|error| call.failure(error))?, call.present_header().await?);
     let is_future = header.as_ref().is_some_and(|header| request.revision > header.revision);
     let hash = hash.ok_or(if is_future { errors::FUTURE_REVISION } else { errors::COMPACTED })?.0;

@@ -23,13 +23,15 @@ const MAX_OF_A_KIND: usize = 9;
 pub(crate) async fn list(call: Call, request: MemberListRequest) -> Result<MemberListResponse, Status> {
     if request.linearizable {
         catch_up(&call).await?;
-    } else {
+    } else if !call.view.is_cut_off() {
         try_to_catch_up(&call).await;
     }
 
     let local = call.local().await?;
     require_name(&call, &local).await?;
-    Ok(response(&call, &local))
+
+    // A node that has not joined may know no members, and clients replace their endpoints with this list.
+    Some(response(&call, &local)).filter(|response| !response.members.is_empty()).ok_or(errors::NO_LEADER)
 }
 
 pub(crate) async fn add(call: Call, request: MemberAddRequest) -> Result<MemberAddResponse, Status> {

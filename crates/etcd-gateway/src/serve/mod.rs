@@ -15,7 +15,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use etcd_api::{Code, HeaderResponse, ResponseHeader, Status};
-use kv_client::{Client, Detailed, Details, NodeStatus, Op, Revision, Txn};
+use kv_client::{Client, Consistency, Detailed, Details, NodeStatus, Op, Revision, Txn};
 use kv_store::protocol::ClusterNotes;
 use tokio::time::Instant;
 
@@ -77,15 +77,27 @@ impl Call {
 
     /// The client for keys and leases. An empty store first moves to revision 1, since etcd's clients take 0 for none.
     async fn client(&self) -> Result<Client, Status> {
-        let client =
-            self.node.shared_client(&self.identity)?.on_behalf_of(self.origin.caller.address).within(self.timeout);
+        let client = self.plain_client()?;
         if self.view.revision == Revision(0) && self.node.view().await?.revision == Revision(0) {
             Box::pin(client.execute(Op::Txn(Txn::default()))).await.map_err(|error| self.failure(error))?;
         }
         Ok(client)
     }
 
-    /// The same for a write of this size, once its connection may send that. The write must end before the second value.
+    /// The same for a read. That first revision takes a leader, so a local read does without it if there is none.
+    async fn reader(&self, consistency: Consistency) -> Result<Client, Status> {
+        if consistency == Consistency::Local && !self.view.has_leader {
+            self.plain_client()
+        } else {
+            self.client().await
+        }
+    }
+
+    fn plain_client(&self) -> Result<Client, Status> {
+        Ok(self.node.shared_client(&self.identity)?.on_behalf_of(self.origin.caller.address).within(self.timeout))
+    }
+
+    /// The client for a write of this size, once its connection may send that. The write must end before the second value.
     async fn writer(&self, size_bytes: usize) -> Result<(Client, Option<Taken>), Status> {
         let client = self.client().await?;
         if size_bytes <= SMALL_WRITE_BYTES {

@@ -23,8 +23,7 @@ const STALL_LIMIT: Duration = Duration::from_secs(60);
 pub(crate) async fn save(call: Call, mut requests: RequestStream, mut sink: Sink) -> Result<(), Status> {
     requests.only::<Empty>().await?;
     // As in etcd, a node that has lost its leader saves what it has.
-    let is_local = call.view.has_caught_up && !call.view.has_leader;
-    let consistency = if is_local { Consistency::Local } else { Consistency::Linearizable };
+    let consistency = if call.view.is_cut_off() { Consistency::Local } else { Consistency::Linearizable };
     let client = call.own_client()?;
     // Each takes as much disk space as the keys.
     let _alone = call.node.exporting.lock().await;

@@ -17,7 +17,7 @@ use kv_client::{Error, ErrorKind, KeyChange, KeysWatchRequest, Revision, StreamM
 
 use self::large::LargeResponse;
 use super::Call;
-use crate::node::Caller;
+use crate::node::{Caller, NodeView};
 use crate::translate::watch::Watch;
 use crate::translate::{errors, number};
 use crate::transport::pieces::MAX_RESPONSE_BYTES;
@@ -145,7 +145,7 @@ impl WatchCall {
     }
 
     async fn create(&mut self, request: &WatchCreateRequest) -> Result<(), Status> {
-        let watch = match Watch::new(request) {
+        let mut watch = match Watch::new(request) {
             Ok(_) if request.watch_id != 0 && self.ids.contains_key(&request.watch_id) => {
                 return self.refuse("mvcc: duplicate watch ID provided on the WatchStream".to_owned()).await;
             }
@@ -157,8 +157,20 @@ impl WatchCall {
             id = (self.next_id..).find(|id| !self.ids.contains_key(id)).unwrap_or_default();
             self.next_id = id + 1;
         }
+
+        watch.request.from = self.first_revision(watch.request.from).await;
         self.start(ActiveWatch { id, watch, previewed_bytes: 0 });
         Ok(())
+    }
+
+    /// Where a watch begins at the node. Only a leader can say what the present is, so without one it begins at the node's own
+    /// next revision at the latest, as in etcd.
+    async fn first_revision(&self, wanted: Option<Revision>) -> Option<Revision> {
+        // A store is empty while a snapshot replaces it.
+        let has_own_present = |view: &NodeView| view.is_cut_off() && view.revision > Revision(0);
+        let own_next = self.call.node.view().await.ok().filter(has_own_present).map(|view| view.revision.next());
+
+        wanted.into_iter().chain(own_next).min()
     }
 
     fn start(&mut self, entry: ActiveWatch) {
@@ -291,6 +303,7 @@ impl WatchCall {
         match error.kind() {
             ErrorKind::Timeout | ErrorKind::NoLeader if was_starting => {
                 self.call.pause_after(interruption(&error)).await?;
+                let from = self.first_revision(from).await;
                 self.restart(native, from);
                 return Ok(());
             }

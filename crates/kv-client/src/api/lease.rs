@@ -95,19 +95,24 @@ impl Client {
 
     /// Lists all granted leases.
     pub async fn leases(&self) -> Result<Leases, Error> {
-        Ok(self.leases_with(ReadOptions::default()).await?.found)
+        Ok(self.leases_with(ReadOptions::default(), Consistency::Linearizable).await?.found)
+    }
+
+    /// Lists the leases that the first endpoint knows, without asking a leader. For a gateway.
+    #[doc(hidden)]
+    pub async fn local_leases(&self) -> Result<Leases, Error> {
+        Ok(self.leases_with(ReadOptions::default(), Consistency::Local).await?.found)
     }
 
     /// Lists all granted leases, with the first keys of each in [`Details::lease_keys`].
     pub async fn leases_with_keys(&self) -> Result<Detailed<Leases>, Error> {
-        self.leases_with(ReadOptions::with_details()).await
+        self.leases_with(ReadOptions::with_details(), Consistency::Linearizable).await
     }
 
-    async fn leases_with(&self, options: ReadOptions) -> Result<Detailed<Leases>, Error> {
+    async fn leases_with(&self, options: ReadOptions, consistency: Consistency) -> Result<Detailed<Leases>, Error> {
         let (mut all, mut from, mut all_details) = (Vec::new(), None, Some(Details::default()));
         loop {
-            let when = When::Now(Consistency::Linearizable);
-            let (answer, details) = self.read_with(Query::Leases { from }, when, options).await?;
+            let (answer, details) = self.read_with(Query::Leases { from }, When::Now(consistency), options).await?;
             match answer.found {
                 Found::Leases { leases, next } => {
                     all.extend(leases);

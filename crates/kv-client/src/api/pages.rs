@@ -128,6 +128,12 @@ impl Pages {
         Self { ahead: None, pin, view, keys, spans, wanted, received: None, count: 0, beyond: None, ..*self }
     }
 
+    /// How recent the state of its pages must be.
+    #[doc(hidden)]
+    pub fn consistency(&self) -> Consistency {
+        self.pin.consistency
+    }
+
     /// The store's revision when the first page was read.
     pub const fn revision(&self) -> Revision {
         self.current

@@ -108,7 +108,11 @@ impl CallRequest {
         match self {
             Self::Write(write) => write.content.kind(),
             Self::Read { .. } | Self::ReadOp(..) | Self::ListAnnex(..) | Self::CopyLog(_) | Self::StateHash { .. } => {
-                Kind::Read
+                if self.is_local() {
+                    Kind::LocalRead
+                } else {
+                    Kind::Read
+                }
             }
             Self::TransferLeadership { .. }
             | Self::Members

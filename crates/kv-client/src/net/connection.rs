@@ -142,7 +142,9 @@ impl Connection {
             let frame = request_frame(request.id, body.clone(), payload.clone(), timeout, origin);
             let end = match limits.kind {
                 Kind::Control => self.in_flight.send_at_once(&frame)?,
-                Kind::Write | Kind::Deletion | Kind::Read => self.in_flight.send(&frame, until).await?,
+                Kind::Write | Kind::Deletion | Kind::Read | Kind::LocalRead => {
+                    self.in_flight.send(&frame, until).await?
+                }
             };
             (frame.size_bytes() > LARGE_BYTES).then_some(end)
         };

@@ -16,6 +16,8 @@ pub(crate) enum Kind {
     Deletion,
     /// It waits behind earlier reads.
     Read,
+    /// A read of the server's own state. For a gateway, it does not wait behind the reads that need a leader.
+    LocalRead,
     /// A small request that waits for neither: a renewal, a revocation, or a question about the cluster.
     Control,
 }
@@ -26,6 +28,8 @@ pub(crate) struct Slots {
     pub(crate) all: Semaphore,
     writes: Semaphore,
     reads: Semaphore,
+    /// Only for a gateway. On other connections, reads must leave room in `all` together.
+    local_reads: Option<Semaphore>,
 }
 
 impl Slots {
@@ -38,14 +42,31 @@ impl Slots {
             all: Semaphore::new(all),
             writes: Semaphore::new(all - RESERVED_SLOTS),
             reads: Semaphore::new(MAX_IN_FLIGHT - RESERVED_SLOTS),
+            local_reads: is_relayed.then(|| Semaphore::new(MAX_IN_FLIGHT - RESERVED_SLOTS)),
         }
     }
 
-    pub(crate) const fn of(&self, kind: Kind) -> Option<&Semaphore> {
+    pub(crate) fn of(&self, kind: Kind) -> Option<&Semaphore> {
         match kind {
             Kind::Write | Kind::Deletion => Some(&self.writes),
             Kind::Read => Some(&self.reads),
+            Kind::LocalRead => self.local_reads.as_ref().or(Some(&self.reads)),
             Kind::Control => None,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_local_reads_of_a_gateway_have_slots_of_their_own() {
+        for is_relayed in [false, true] {
+            let slots = Slots::new(is_relayed);
+            let _waiting: Vec<_> = std::iter::from_fn(|| slots.reads.try_acquire().ok()).collect();
+
+            assert_eq!(slots.of(Kind::LocalRead).unwrap().try_acquire().is_ok(), is_relayed);
         }
     }
 }
