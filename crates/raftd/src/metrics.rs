@@ -164,6 +164,19 @@ impl Monitor {
         self.sampler.latest().node.as_ref().is_ok_and(NodeSample::is_learner)
     }
 
+    /// Whether the node has caught up with a leader since its start.
+    pub(crate) async fn has_caught_up(&self) -> bool {
+        self.sampler.fresh().await.node.as_ref().is_ok_and(|node| node.has_caught_up)
+    }
+
+    /// Returns once the node runs as a member of its cluster, with or without a leader.
+    pub(crate) async fn joined(&self) {
+        let mut sample = self.sampler.latest();
+        while !sample.node.as_ref().is_ok_and(readiness::has_joined) {
+            sample = self.sampler.fresh().await;
+        }
+    }
+
     async fn sample_node(&self) -> Result<NodeSample, Missing> {
         let node = self.clients.cluster.node().ok_or(Missing::Recovering)?;
         let mut sample = NodeSample::take(node).await.ok_or(Missing::Stopped)?;

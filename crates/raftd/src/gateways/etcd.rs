@@ -19,13 +19,13 @@ use tracing::{debug, warn};
 
 use self::metrics::EtcdCalls;
 use super::gateway::{Gateway, Shutdown};
-use crate::clients::admission::Restriction;
+use crate::clients::admission::{Refusal, Restriction};
 use crate::clients::requests::Requests;
 use crate::clients::{Clients, Cluster, LocalClientError, LocalClients, Protocol};
 use crate::config::{Budget, Buffer, Config};
 use crate::exit::RunError;
 use crate::http::{self, Guards, RequestBody, Visit};
-use crate::metrics::{Families, NodeSample};
+use crate::metrics::{Families, Monitor, NodeSample};
 
 /// The least time for a request, as in etcd.
 const MIN_TIMEOUT: Duration = Duration::from_secs(7);
@@ -94,10 +94,16 @@ impl Etcd {
         visit: &Visit,
         session: &Session,
         guards: &Guards,
+        monitor: &Monitor,
     ) -> Response<ResponseBody> {
-        if let Err(status) = self.admit(request, visit, guards) {
+        if let Err(status) = check_request(request, visit, guards) {
             return etcd_gateway::reject(request, &status);
         }
+        if let Err(refusal) = self.clients.admit(Protocol::Etcd, &visit.connection) {
+            // Boxed, so that the future of every call stays small.
+            return etcd_gateway::reject(request, &Box::pin(status_of(refusal, monitor)).await);
+        }
+
         let connection = session.connection.get_or_init(|| self.open(visit));
         if !websocket::is_requested(request) {
             return self.gateway.respond(request, body, connection).await;
@@ -115,22 +121,6 @@ impl Etcd {
             // Boxed, so that the future of every connection stays small.
             Box::pin(websocket::serve(&self.gateway, request, connection)).await;
         }
-    }
-
-    fn admit(&self, request: &Parts, visit: &Visit, guards: &Guards) -> Result<(), Status> {
-        let denied = |reason: String| Status::new(Code::PermissionDenied, reason);
-        match visit.restriction() {
-            Some(full @ Restriction::TooManyConnections) => {
-                return Err(Status::new(Code::Unavailable, full.to_string()));
-            }
-            Some(restriction) => return Err(denied(restriction.to_string())),
-            None => {}
-        }
-        // A page cannot reach this server in HTTP/2 by a name of its own, which needs a certificate; and it sends an origin.
-        if !is_grpc(request) || request.headers.contains_key(header::ORIGIN) {
-            guards.validate(request, visit.caller()).map_err(|why| denied(why.to_string()))?;
-        }
-        self.clients.admit(Protocol::Etcd, &visit.connection).map_err(|why| denied(why.to_string()))
     }
 
     fn open(&self, visit: &Visit) -> etcd_gateway::Connection {
@@ -167,6 +157,29 @@ impl Gateway for Etcd {
     fn stop(&self, _: Shutdown) -> Option<BoxFuture<'_, ()>> {
         None
     }
+}
+
+fn check_request(request: &Parts, visit: &Visit, guards: &Guards) -> Result<(), Status> {
+    let denied = |reason: String| Status::new(Code::PermissionDenied, reason);
+    match visit.restriction() {
+        Some(full @ Restriction::TooManyConnections) => return Err(Status::new(Code::Unavailable, full.to_string())),
+        Some(restriction) => return Err(denied(restriction.to_string())),
+        None => {}
+    }
+
+    // A page cannot reach this server in HTTP/2 by a name of its own, which needs a certificate; and it sends an origin.
+    if !is_grpc(request) || request.headers.contains_key(header::ORIGIN) {
+        guards.validate(request, visit.caller()).map_err(|why| denied(why.to_string()))?;
+    }
+    Ok(())
+}
+
+async fn status_of(refusal: Refusal, monitor: &Monitor) -> Status {
+    // The cluster may have users that this node does not know yet, and clients try another node only after `Unavailable`.
+    if matches!(refusal, Refusal::NeedsUsers(_)) && !monitor.has_caught_up().await {
+        return Status::new(Code::Unavailable, format!("this node has not caught up with a leader, and {refusal}"));
+    }
+    Status::new(Code::PermissionDenied, refusal.to_string())
 }
 
 fn connect(

@@ -93,6 +93,15 @@ impl Site for Routes {
     type Session = Session;
     type Body = Either<PlainBody, etcd::ResponseBody>;
 
+    async fn wants_requests(&self, visit: &Visit) {
+        // The node learns of the users only when it joins.
+        let may_make_calls =
+            matches!(self.clients.check(Protocol::Etcd, &visit.connection), Ok(()) | Err(Refusal::NeedsUsers(_)));
+        if may_make_calls {
+            self.monitor.joined().await;
+        }
+    }
+
     async fn respond(
         &self,
         request: &Parts,
@@ -101,7 +110,7 @@ impl Site for Routes {
         session: &Session,
     ) -> Response<Self::Body> {
         let mut response = if etcd::is_call(request) {
-            self.etcd.respond(request, body, visit, &session.etcd, &self.guards).await.map(Either::Right)
+            self.etcd.respond(request, body, visit, &session.etcd, &self.guards, &self.monitor).await.map(Either::Right)
         } else {
             // Boxed, so that the future of each call of gRPC stays small.
             let responding = Box::pin(self.guard(request, body, visit, session));

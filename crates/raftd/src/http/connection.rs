@@ -60,6 +60,9 @@ pub(crate) trait Site: Send + Sync + 'static {
     type Session: Default + Send + Sync;
     type Body: Body<Data = Bytes, Error: Into<Box<dyn Error + Send + Sync>>> + Send + Unpin;
 
+    /// Returns once a client that has several servers should choose this one.
+    fn wants_requests(&self, visit: &Visit) -> impl Future<Output = ()> + Send;
+
     fn respond(
         &self,
         request: &Parts,
@@ -88,9 +91,13 @@ pub(crate) fn limits() -> Vec<Limit> {
 
 /// Serves the requests of a connection until it ends.
 pub(crate) async fn serve<S: Site>(site: Arc<S>, http: HttpConnection) {
-    let HttpConnection { stream, is_http2, connection, stopping } = http;
+    let HttpConnection { mut stream, is_http2, connection, stopping } = http;
     let shared = Arc::new((site, Visit::new(connection, stopping), S::Session::default()));
     let (site, visit, session) = &*shared;
+    if is_http2 && !wait_to_greet(&**site, visit, &mut stream).await {
+        return;
+    }
+
     let requested = Notify::new();
     let respond = |request: Parts, body: RequestBody| {
         requested.notify_one();
@@ -118,6 +125,20 @@ pub(crate) async fn serve<S: Site>(site: Arc<S>, http: HttpConnection) {
         // Here, and not in a task of its own, so that it keeps the connection's slot and a shutdown waits for it.
         Ok(()) => site.serve_upgrade(session).await,
         Err(error) => debug!(from = ?visit.caller().address, "an HTTP connection failed: {error}"),
+    }
+}
+
+/// Delays the server's first settings until the site wants requests, or one arrives. Returns `false` to close the connection.
+///
+/// gRPC's clients send nothing before those settings, and meanwhile use their other servers. Browsers, scrapers and proxies do
+/// not wait for them.
+async fn wait_to_greet(site: &impl Site, visit: &Visit, stream: &mut Stream) -> bool {
+    tokio::select! {
+        biased;
+        () = site.wants_requests(visit) => true,
+        request = http2::first_request(stream) => request.is_ok(),
+        () = visit.stopping.cancelled() => false,
+        () = sleep(FIRST_REQUEST_LIMIT) => false,
     }
 }
 

@@ -2,7 +2,7 @@
 //!
 //! | file | decides |
 //! |---|---|
-//! | `frames` | which frames reach the library unchanged, and how many at a time |
+//! | `frames` | which frames reach the library unchanged, and how many at a time; whether a request has arrived |
 //! | `authority` | what replaces an `:authority` that the library would reject |
 //! | `body` | how the small frames of a request wait for their reader |
 //! | `windows` | how much a client may send ahead |
@@ -32,6 +32,7 @@ use raft_net::Stream;
 
 pub(super) use self::body::Gathered;
 use self::frames::Frames;
+pub(super) use self::frames::first_request;
 pub(crate) use self::windows::{BodyRoom, STREAM_WINDOW_BYTES};
 use self::windows::{WIDE_WINDOW_BYTES, Windows};
 

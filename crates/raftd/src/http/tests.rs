@@ -26,8 +26,12 @@ struct Connection {
 }
 
 async fn send(request: &[u8], restriction: Option<Restriction>) -> Connection {
+    send_to(Listener::NotForClients, request, restriction).await
+}
+
+async fn send_to(listener: Listener, request: &[u8], restriction: Option<Restriction>) -> Connection {
     let (parts, handlers) = server_without_node();
-    let arrival = Arrival { listener: Listener::NotForClients, restriction, may_be_peer: false };
+    let arrival = Arrival { listener, restriction, may_be_peer: false };
     let ((mut stream, theirs), stopping) = (tokio::io::duplex(request.len().max(256)), CancellationToken::new());
     stream.write_all(request).await.unwrap();
     let connection = HttpConnection {
@@ -86,6 +90,29 @@ async fn guards_apply_to_all_but_probes_and_no_response_may_be_framed() {
         check(&response, status, "frame-ancestors 'none'");
         assert!(!response.contains("cookie") && !response.contains("credentials"), "{response}");
         assert_eq!(response.contains("allow-origin"), request == "GET /", "{response}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_recovering_server_greets_no_client_of_grpc_and_answers_those_that_do_not_wait() {
+    let settings = &HTTP2_REQUEST[..HTTP2_REQUEST.len() - 12];
+    let opening = [settings, b"\0\0\x04\x08\0\0\0\0\0\0\x01\0\0"].concat();
+    let began = Instant::now();
+
+    let stopped = send_to(Listener::Shared, &opening, None).await;
+    stopped.stopping.cancel();
+    assert_eq!((stopped.read_all().await, began.elapsed()), (String::new(), Duration::ZERO));
+
+    let waiting = send_to(Listener::Shared, &opening, None).await;
+    assert_eq!((waiting.read_all().await, began.elapsed()), (String::new(), FIRST_REQUEST_LIMIT));
+
+    let probe = [&opening[..], b"\0\0\x0b\x01\x05\0\0\0\x01\x82\x86\x04\x07/readyz"].concat();
+    let frames = send_to(Listener::Shared, &probe, None).await.read_all().await;
+    assert!(frames.contains("the node is recovering"), "{frames:?}");
+
+    // These clients can make no calls in any case, and should learn why.
+    for (listener, restriction) in [(Listener::NotForClients, None), (Listener::Shared, Some(Restriction::Plaintext))] {
+        assert_ne!(send_to(listener, &opening, restriction).await.read_all().await, "");
     }
 }
 

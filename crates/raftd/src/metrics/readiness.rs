@@ -105,6 +105,14 @@ fn member(NodeSample { status, is_contested, .. }: &NodeSample) -> Option<&'stat
     }
 }
 
+/// Whether the node has its place in the cluster: it has caught up as a member, or has restarted as one.
+pub(super) fn has_joined(node: &NodeSample) -> bool {
+    let is_listed = node.status.members.iter().any(|member| member.id == node.status.id);
+    let has_restarted = node.incarnation > 1;
+
+    member(node).is_none() && is_listed && (node.has_caught_up || has_restarted)
+}
+
 fn caught_up(node: &NodeSample) -> Option<Failure> {
     if !node.has_caught_up {
         return Some(Effect::NoState.because("the node has not caught up with a leader since its start"));

@@ -3,6 +3,7 @@
 mod keys;
 mod locks;
 mod neighbours;
+mod outages;
 mod requests;
 mod rights;
 mod watches;

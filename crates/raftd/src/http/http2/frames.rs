@@ -8,6 +8,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
 use bytes::{Buf, Bytes, BytesMut};
+use raft_net::Stream;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::task::coop;
 
@@ -18,6 +19,8 @@ const HEADERS: u8 = 0x1;
 /// This many frames count as one operation toward the 128 after which tokio lets other tasks run. The library reads while
 /// there is input, so the streams would get no turn to take their frames while they pile up.
 const FRAMES_PER_OPERATION: usize = 32;
+/// Far more than the settings and priorities with which clients begin. A client that sends more does not wait for the server.
+const MAX_OPENING_BYTES: usize = 4 << 10;
 
 pub(super) struct Frames<S> {
     stream: S,
@@ -41,6 +44,17 @@ fn first_frame(bytes: &[u8]) -> Option<(usize, bool)> {
     let &[high, middle, low, kind, ..] = bytes.first_chunk::<HEADER_BYTES>()?;
     let length = HEADER_BYTES + u32::from_be_bytes([0, high, middle, low]) as usize;
     Some((length, kind == HEADERS && length <= MAX_FRAME_BYTES))
+}
+
+/// Returns when the first request of a new connection begins. All bytes remain to be read.
+pub(in crate::http) async fn first_request(stream: &mut Stream) -> io::Result<()> {
+    let mut frame_at = PREFACE_BYTES;
+    while frame_at < MAX_OPENING_BYTES {
+        let input = stream.peek(frame_at + HEADER_BYTES).await?;
+        let Some((length, false)) = input.get(frame_at..).and_then(first_frame) else { break };
+        frame_at += length;
+    }
+    Ok(())
 }
 
 impl Cursor {
