@@ -5,6 +5,9 @@
 //!
 //! So a server that starts at a new address, with a list that moves other members too, asks at both addresses before it opens
 //! any link. The proof is that one process answers before and after another one does, because a restart cannot look like that.
+//!
+//! The first server of a copy finds no second process of the others. But it finds its own original, at the address that it has
+//! left. It asks there until it knows a leader, since the original may start later, and it does not wait for that answer.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -24,7 +27,14 @@ const MAX_WAIT: Duration = Duration::from_secs(3);
 type Process = Option<u64>;
 
 #[derive(Debug, Default)]
-pub(super) enum CopyCheck {
+pub(super) struct CopyCheck {
+    state: State,
+    /// The question for this server's own original, and this server's new address.
+    original: Option<(Inquiry, String)>,
+}
+
+#[derive(Debug, Default)]
+enum State {
     #[default]
     Passed,
     Running {
@@ -60,11 +70,11 @@ impl Suspect {
 
 impl Membership {
     pub(in crate::replica) const fn is_in_copied_cluster(&self) -> bool {
-        matches!(self.copy_check, CopyCheck::Failed)
+        matches!(self.copy_check.state, State::Failed)
     }
 
     pub(super) const fn may_open_links(&self) -> bool {
-        matches!(self.copy_check, CopyCheck::Passed)
+        matches!(self.copy_check.state, State::Passed)
     }
 
     pub(in crate::replica) fn begin_copy_check(&mut self, shared: &Shared) {
@@ -72,7 +82,7 @@ impl Membership {
         let listed = &shared.config.listed;
 
         let own = self.addresses.advertised.as_ref().or(listed.get(&shared.id()));
-        let has_moved = configuration.member(shared.id()).zip(own).is_some_and(|(member, own)| member.address != *own);
+        let Some((member, own)) = configuration.member(shared.id()).zip(own) else { return };
 
         let mut suspects = BTreeMap::new();
         for (id, member) in configuration.members().filter(|(id, _)| *id != shared.id()) {
@@ -82,15 +92,22 @@ impl Membership {
             }
         }
 
-        if has_moved && !suspects.is_empty() {
-            self.copy_check = CopyCheck::Running { until: shared.now.after(MAX_WAIT), suspects };
+        if member.address != *own && !suspects.is_empty() {
+            let inquiry = Inquiry { id: shared.id(), address: member.address.clone(), rival: None };
+            let state = State::Running { until: shared.now.after(MAX_WAIT), suspects };
+            self.copy_check = CopyCheck { state, original: Some((inquiry, own.clone())) };
         }
     }
 
     /// Asks for the first time, or again. Called once a second.
     pub(super) fn advance_copy_check(&mut self, shared: &Shared) {
-        let CopyCheck::Running { until, suspects } = &self.copy_check else { return };
+        let is_undecided = shared.leader().is_none() && !self.inquiries.are_skipped;
+        match &self.copy_check.original {
+            Some((inquiry, _)) if is_undecided => self.inquiries.ask(inquiry.clone()),
+            Some(_) | None => self.copy_check.original = None,
+        }
 
+        let State::Running { until, suspects } = &self.copy_check.state else { return };
         if shared.now >= *until || self.inquiries.are_skipped {
             return self.pass_copy_check(shared);
         }
@@ -100,7 +117,12 @@ impl Membership {
     }
 
     pub(super) fn check_for_copy(&mut self, shared: &mut Shared, inquiry: &Inquiry, found: Found, process: Process) {
-        let CopyCheck::Running { until, suspects } = &mut self.copy_check else { return };
+        let is_original = found == Found::Disk(shared.config.disk) && process != Some(shared.process_number());
+        if let Some((_, own)) = self.copy_check.original.take_if(|(asked, _)| asked == inquiry && is_original) {
+            return self.fail_copy_check(shared, inquiry.id, [inquiry.address.clone(), own]);
+        }
+
+        let State::Running { until, suspects } = &mut self.copy_check.state else { return };
         let id = inquiry.id;
         let Some(suspect) = suspects.get_mut(&id).filter(|suspect| suspect.inquiry(id) == *inquiry) else { return };
 
@@ -111,9 +133,7 @@ impl Membership {
             (Awaited::Listed(first), Some(second)) if second != first => Awaited::ConfiguredAgain(first),
             (Awaited::ConfiguredAgain(first), Some(third)) if third == first => {
                 let addresses = [suspect.configured.clone(), suspect.listed.clone()];
-                shared.events.push(NodeEvent::ClusterCopied { peer: id, addresses });
-                self.copy_check = CopyCheck::Failed;
-                return;
+                return self.fail_copy_check(shared, id, addresses);
             }
             _ => {
                 suspects.remove(&id);
@@ -129,8 +149,14 @@ impl Membership {
     }
 
     fn pass_copy_check(&mut self, shared: &Shared) {
-        self.copy_check = CopyCheck::Passed;
+        self.copy_check.state = State::Passed;
         self.note_change();
         self.peers.introduce_soon(shared.now);
+    }
+
+    fn fail_copy_check(&mut self, shared: &mut Shared, peer: NodeId, addresses: [String; 2]) {
+        shared.events.push(NodeEvent::ClusterCopied { peer, addresses });
+        self.copy_check = CopyCheck { state: State::Failed, original: None };
+        self.note_change();
     }
 }

@@ -150,6 +150,11 @@ impl Shared {
         self.config.protocol.id
     }
 
+    /// The random number by which peers recognise this process.
+    pub(super) const fn process_number(&self) -> u64 {
+        self.config.protocol.seed
+    }
+
     pub(super) fn raft(&self) -> Option<&Raft> {
         self.formed.as_ref().map(|formed| &*formed.raft)
     }
