@@ -117,6 +117,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot repair its corrupt log. Start all other nodes."
 
+      - alert: RaftdDataSetAside
+        expr: raftd_disk_set_aside_folders > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has set data aside, which may hold writes that the cluster lacks. raftctl status names the folder."
+
       - alert: RaftdStateDiverged
         expr: raftd_server_is_quarantined == 1 or increase(raftd_server_quarantines_total[1h]) > 0
         labels: {severity: critical}

@@ -164,6 +164,17 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'raftd_disk_set_aside_folders{job="raftd",instance="a"}', values: '0x5 1x25'}
+      - {series: 'raftd_disk_set_aside_folders{job="raftd",instance="b"}', values: '1x10 0x20'}
+    alert_rule_test:
+      - alertname: RaftdDataSetAside
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, instance: a}
+            exp_annotations: {summary: "a has set data aside, which may hold writes that the cluster lacks. raftctl status names the folder."}
+
+  - interval: 1m
+    input_series:
       - {series: 'raftd_server_quarantines_total{job="raftd",instance="a"}', values: '0x5 1x25'}
       - {series: 'raftd_server_quarantines_total{job="raftd",instance="b"}', values: '0x30'}
     alert_rule_test:

@@ -86,6 +86,8 @@ fn disk(all: &mut Families, RaftSample { status, metrics, is_disk_full, .. }: &R
     all.gauge("raftd_disk_is_full", "Whether the node rejects writes because its disk is full.").set(*is_disk_full);
     all.gauge("raftd_disk_has_missing_entries", "Whether entries lost to corruption are not repaired yet.")
         .set(status.floor.is_some());
+    all.gauge("raftd_disk_set_aside_folders", "Folders with data that the node has given up.")
+        .set(metrics.folders_set_aside);
 }
 
 fn peers(all: &mut Families, node: &RaftSample<'_>) {

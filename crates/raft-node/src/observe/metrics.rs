@@ -32,6 +32,9 @@ pub struct Metrics {
     pub trouble: Option<Trouble>,
     /// The commands that this node has refused as [`Overloaded`](crate::Failure::Overloaded).
     pub commands_shed: u64,
+    /// The folders in the data directory that hold what the node has given up.
+    #[doc(hidden)]
+    pub folders_set_aside: u64,
     /// The entries that are known to be committed, and are not applied here.
     pub lag_entries: u64,
     /// Whether an entry of the current term is applied. Until then the node does not know its lag.

@@ -115,8 +115,10 @@ fn folders_set_aside(overview: &Overview) -> impl Iterator<Item = Problem> {
     overview.conditions.iter().filter(|(_, condition)| !condition.folders_set_aside.is_empty()).map(
         |(id, condition)| {
             let folders = condition.folders_set_aside.join(" and ");
-            let cause =
-                format!("node {id} has set the data of a former disk aside, in {folders} of its data directory");
+            let cause = format!(
+                "node {id} has set the data of a former disk aside, in {folders} of its data directory, and that may hold \
+                 acknowledged writes that the cluster lacks"
+            );
             Problem::new(&cause, "read it with `raftd log --data-dir`, and delete it once no write is missed")
         },
     )

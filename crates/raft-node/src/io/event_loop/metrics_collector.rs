@@ -122,6 +122,7 @@ impl MetricsCollector {
         metrics.commit_stall = replica.commit_stall();
         metrics.trouble = replica.trouble();
         metrics.commands_shed = replica.commands_shed();
+        metrics.folders_set_aside = replica.folders_set_aside().len() as u64;
         metrics.limits = replica.limits();
 
         if let Some(raft) = replica.raft() {
