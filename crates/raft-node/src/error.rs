@@ -147,8 +147,12 @@ pub enum NodeError {
     /// The state machine cannot continue. The other nodes are not affected, unless theirs fail too.
     #[error("the state machine failed: {0}")]
     Machine(#[source] MachineError),
-    /// The data directory has forgotten votes or entries. At its next start, the node rejoins its cluster as a new disk.
-    #[error("the data directory was rolled back or is an old copy; start the node again, and it rejoins as a new disk")]
+    /// The data directory has forgotten votes or entries, or has another history than the majority. At its next start, the node
+    /// sets its data aside, and rejoins its cluster as a new disk.
+    #[error(
+        "this data directory or a majority of the others was rolled back or is an old copy; start the node again, and it \
+         sets its data aside and rejoins as a new disk"
+    )]
     DiskOutdated,
     /// The node's thread panicked: a bug, reported on standard error.
     #[error("the node panicked (a bug); see the end of its log, then restart it")]

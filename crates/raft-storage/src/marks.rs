@@ -13,7 +13,7 @@ pub(crate) const RENOUNCED_NAME: &str = "hard-state.outdated.damaged";
 pub enum Mark {
     /// It has forgotten what its server had promised, because it was rolled back. Later it gives up its disk ID.
     Outdated,
-    /// It has committed entries that the leader's log contradicts. Only an operator can choose between the two.
+    /// It has committed entries that the leader's log contradicts, and waits for its operator. Only release 0.1.6 writes it.
     Forked,
 }
 

@@ -201,32 +201,23 @@ fn a_rolled_back_node_does_not_count_until_it_has_rejoined() {
 }
 
 #[test]
-fn after_a_majority_was_rolled_back_both_histories_are_kept_and_reported() {
+fn a_cluster_whose_volumes_are_restored_becomes_whole_and_reports_what_it_gave_up() {
     let mut cluster = Cluster::start(3);
+    cluster.common_hash();
     let images = [2, 3].map(|id| (id, cluster.folder().join(format!("image-{id}"))));
-
-    // After an election here, both histories could use the same term, and no node could tell them apart.
-    let term = |cluster: &Cluster| done(&cluster.ctl(), "status")["term"].clone();
-    let write_after_images = || {
-        let before = term(&cluster);
-        cluster.common_hash();
-        for (id, image) in &images {
-            let _ = fs::remove_dir_all(image);
-            while_paused(cluster.node(*id), |data| copy_files(data, image));
-        }
-
-        for _ in 0..10 {
-            done(&cluster.ctl_of(1), "set order written-today");
-        }
-        cluster.common_hash();
-        (before, term(&cluster))
-    };
-    until(write_after_images, |(before, after)| before == after);
-
-    assert!(cluster.node(1).terminate().success());
-    for (id, _) in &images {
-        cluster.node(*id).kill();
+    for (id, image) in &images {
+        while_paused(cluster.node(*id), |data| copy_files(data, image));
     }
+
+    // The snapshot of node 1 is the last, and may have a later term.
+    done(&cluster.ctl(), "leader transfer");
+    for _ in 0..10 {
+        done(&cluster.ctl_of(1), "set order written-today");
+    }
+    cluster.common_hash();
+    assert!(cluster.node(1).terminate().success());
+
+    cluster.kill_all();
     for (id, image) in images {
         fs::remove_dir_all(cluster.node(id).data()).unwrap();
         fs::rename(image, cluster.node(id).data()).unwrap();
@@ -234,15 +225,25 @@ fn after_a_majority_was_rolled_back_both_histories_are_kept_and_reported() {
     }
     done(&cluster.ctl_of(2), "set order written-later");
 
-    // Whichever side has the higher term leads, and the other one raises the alarm.
+    // It exits once, and its supervisor starts it again.
     cluster.node(1).start();
-    until(|| done(&cluster.ctl(), "status"), |status| status["problems"].to_string().contains("choose a history"));
+    assert_eq!(cluster.node(1).wait().code(), Some(1));
+    cluster.node(1).start();
+    until(|| cluster.ctl_of(1).run(&["get", "order"]), |answer| answer.code == 0);
+    assert_eq!(done(&cluster.ctl_of(1), "get order")["value"], "written-later");
 
-    for (id, value) in [(1, "written-today"), (2, "written-later")] {
-        cluster.node(id).kill();
-        let log = super::run(&["log", "--data-dir", cluster.node(id).data().to_str().unwrap()]);
-        assert!(log.stdout.contains(value), "{}", log.stdout);
-    }
+    let problems = done(&cluster.ctl(), "status")["problems"].to_string();
+    assert!(problems.contains("acknowledged writes that the cluster lacks"), "{problems}");
+    let metrics = |cluster: &Cluster| http::get(&cluster.address(1), "/metrics").unwrap().1;
+    until(|| metrics(&cluster), |metrics| metrics.contains("raftd_disk_set_aside_folders 1"));
+
+    let mut paths = fs::read_dir(cluster.node(1).data()).unwrap().map(|entry| entry.unwrap().path());
+    let folder = paths.find(|path| path.is_dir()).unwrap();
+    let log = super::run(&["log", "--data-dir", folder.to_str().unwrap()]);
+    assert!(log.stdout.contains("written-today"), "{}", log.stdout);
+
+    fs::remove_dir_all(folder).unwrap();
+    until(|| metrics(&cluster), |metrics| metrics.contains("raftd_disk_set_aside_folders 0"));
 }
 
 #[test]
@@ -284,6 +285,28 @@ fn a_copy_of_a_running_cluster_takes_no_part() {
     done(&cluster.ctl_of(3), "set order 1");
     cluster.common_hash();
     assert!(!cluster.log_of(3).contains("rolled back"));
+}
+
+#[test]
+fn the_first_node_of_a_copy_finds_its_original_whichever_starts_first() {
+    let mut cluster = Cluster::start(3);
+    cluster.common_hash();
+    cluster.kill_all();
+    let mut copy = Cluster::new(3, &[]);
+    for id in [1, 2] {
+        copy_files(cluster.node(id).data(), copy.node(id).data());
+    }
+
+    // By its first election, it has found nobody.
+    copy.node(1).start();
+    copy.node(1).wait_for_log("→ pre-candidate");
+    cluster.start_all();
+    copy.node(1).wait_for_log("belongs to a copy of a running cluster");
+
+    copy.node(1).kill();
+    copy.node(2).start();
+    copy.node(2).wait_for_log("belongs to a copy of a running cluster");
+    done(&cluster.ctl(), "set order 1");
 }
 
 #[test]

@@ -24,7 +24,7 @@ const REPLACE_AFTER: Time = 10 * SECONDS;
 
 /// How long the cluster may take to agree: the same, the time until a replaced disk may return, and a snapshot that is sent chunk
 /// by chunk over a slow link.
-fn patience_to_agree(world: &World) -> Time {
+pub(crate) fn patience_to_agree(world: &World) -> Time {
     let settings = &world.scenario.settings;
     let chunks = world.largest_snapshot.div_ceil(settings.snapshot_chunk_bytes as u64);
     // One thread of the leader reads the chunks for all.

@@ -1,6 +1,7 @@
-//! An operator's mistakes with images of disks (rule 18): a majority returns to old ones, or a second cluster starts from them.
+//! Images of disks (rule 18): all are restored, a majority returns to old ones, or a second cluster starts from them.
 //!
-//! Raft promises nothing then. raftd promises that every acknowledged write stays on some disk.
+//! Raft promises nothing then. raftd promises that every acknowledged write stays on some disk, and that a cluster whose
+//! volumes are all restored becomes whole without an operator.
 
 use std::collections::BTreeMap;
 
@@ -10,13 +11,13 @@ use raft_core::{Instant, Payload};
 use raft_node::Waiter;
 use raft_node::cluster::Trouble;
 use raft_node::driver::Request;
-use raft_node::testing::guards::Circumstance;
-use raft_storage::MemDisk;
+use raft_node::testing::guards::{Circumstance, Guard};
+use raft_storage::{Disk, MemDisk};
 use tokio::sync::oneshot;
 
 use crate::coverage::Count;
 use crate::disk::{Misdirected, SimDisk};
-use crate::healthy::{converge, members, patience, serve, voters};
+use crate::healthy::{converge, members, patience, patience_to_agree, serve, voters};
 use crate::node::{KvEvent, Node, ProcessEvent};
 use crate::scenario::Scenario;
 use crate::time::{SECONDS, Time};
@@ -101,7 +102,6 @@ pub(crate) fn roll_back_majority(world: &mut World) {
 
     world.coverage.count(Count::MajorityRolledBack);
     world.coverage.add(Count::SecondHistory, (!of_second_history.is_empty()).into());
-    world.coverage.add(Count::Forked, count_with(world, Trouble::Forked));
 
     // The limit that the manual names: a snapshot of the longer history looks like any that a lagging server gets.
     if world.coverage.times(Count::SnapshotInstalled) == installed {
@@ -128,6 +128,126 @@ fn return_to_images(world: &mut World, images: Vec<MemDisk>, spared: Option<usiz
     }
 }
 
+/// A backup tool takes images of the disks some seconds apart. All are restored, and the servers start in any order.
+pub(crate) fn restore_volumes(world: &mut World) {
+    converge(world);
+    let members = members(world);
+    if world.violation.is_some() {
+        return;
+    }
+
+    // The limit that the manual names: compacted entries cannot be compared.
+    let is_compacting = world.random.chance(300);
+    if !is_compacting {
+        stop_compacting(world, &members);
+    }
+
+    let (images, mut acknowledged) = take_images_in_turn(world, &members);
+    world.trace.line(world.now, || "all volumes are restored".to_owned());
+    world.connections.clear();
+    world.checkers.alarms.note_everywhere(Circumstance::RestoredVolumes);
+    if is_compacting {
+        world.checkers.alarms.note_everywhere(Circumstance::CompactedHistories);
+    }
+
+    let folders = count_folders(world);
+    let longest_delay = world.random.pick(&[SECONDS / 10, 3 * SECONDS, 10 * SECONDS]);
+    for (node, image) in images {
+        let delay = world.random.below(longest_delay);
+        world.node_mut(node).is_stray = true;
+        restart(world, node, delay);
+        world.node_mut(node).disk = image;
+    }
+
+    let all_run_at = world.now + longest_delay;
+    let writes = world.random.index(4);
+    while world.now < all_run_at {
+        acknowledged.extend(write_at(world, &members.repeat(writes)));
+    }
+    await_whole(world, &members);
+
+    world.coverage.count(Count::VolumesRestored);
+    world.coverage.add(Count::Forked, count_folders(world) - folders);
+
+    if !is_compacting {
+        check_kept(world, acknowledged);
+    }
+}
+
+fn stop_compacting(world: &mut World, members: &[usize]) {
+    for &member in members {
+        world.node_mut(member).config.snapshot_threshold_bytes = 1 << 40;
+        restart(world, member, SECONDS / 10);
+    }
+    converge(world);
+}
+
+/// Returns an image of each machine, and the writes that were acknowledged between those of the members.
+fn take_images_in_turn(world: &mut World, members: &[usize]) -> (BTreeMap<usize, MemDisk>, Vec<Write>) {
+    let mut images = BTreeMap::from_iter(world.nodes.iter().map(|node| node.disk.copy()).enumerate());
+    let mut acknowledged = Vec::new();
+
+    let mut order = members.to_vec();
+    order.sort_by_cached_key(|_| world.random.bits());
+    for member in order {
+        // A snapshot freezes the file system, which can cost a leader its role.
+        if let Some(leader) = world.leader().filter(|_| world.random.chance(400)) {
+            restart(world, leader, SECONDS / 10);
+            converge(world);
+        }
+        if world.random.chance(800) {
+            acknowledged.extend(write_at(world, members));
+        }
+
+        // A server records once a second what is committed.
+        converge(world);
+        pass(world, 2 * SECONDS);
+        images.insert(member, world.node(member).disk.copy());
+    }
+
+    (images, acknowledged)
+}
+
+/// Waits until each member has its seat, serves, and has the same state as the others.
+fn await_whole(world: &mut World, members: &[usize]) {
+    // A new disk waits for its seat, and a difference may show only with a write.
+    let limit = world.now + 2 * patience_to_agree(world);
+
+    while world.violation.is_none() {
+        write_at(world, members);
+
+        let Some((node, what)) = find_outsider(world, members) else { return };
+        if world.now >= limit {
+            return world.judge_guard(node, Guard::Exclusion, &what);
+        }
+    }
+}
+
+/// A member that keeps the cluster from being whole, and why.
+fn find_outsider(world: &World, members: &[usize]) -> Option<(usize, String)> {
+    let process_of = |node| world.node(node).process.as_ref();
+    let leader = world.leader().and_then(process_of);
+
+    let objection = |node| {
+        let Some(process) = process_of(node) else { return Some("it does not run".to_owned()) };
+        if let Some(trouble) = process.server.replica().trouble() {
+            return Some(trouble.to_string());
+        }
+
+        let Some(leader) = leader else { return Some("there is no leader".to_owned()) };
+        let seat = leader.server.replica().configuration().and_then(|all| all.member(process.identity.id));
+        if seat.is_none_or(|seat| seat.disk != process.identity.disk) {
+            return Some("its disk is no member".to_owned());
+        }
+        (process.store() != leader.store()).then(|| "its state is not the leader's".to_owned())
+    };
+    members.iter().find_map(|node| Some((*node, objection(*node)?)))
+}
+
+fn count_folders(world: &World) -> u64 {
+    world.nodes.iter().map(|node| (node.set_aside.len() + node.disk.folders_set_aside().len()) as u64).sum()
+}
+
 /// Starts a copy of each member at a new address. All checkers go on for the originals, whose members must stay theirs.
 pub(crate) fn copy_cluster(world: &mut World) {
     converge(world);
@@ -137,11 +257,12 @@ pub(crate) fn copy_cluster(world: &mut World) {
     }
 
     let copies = Vec::from_iter(originals.iter().map(|original| add_copy(world, *original, &originals)));
+    let longest_delay = world.random.pick(&[SECONDS, 15 * SECONDS]);
     for &copy in &copies {
-        let at = world.now + world.random.below(SECONDS);
+        let at = world.now + world.random.below(longest_delay);
         world.plan_start(copy, at);
     }
-    pass(world, 8 * SECONDS);
+    pass(world, longest_delay + 7 * SECONDS);
 
     // A copy could take the place of an original that is down.
     let mut acknowledged = Vec::new();

@@ -102,6 +102,7 @@ impl Load<'_> {
         for node in (0..self.world.scenario.nodes).filter(|node| *node != leader) {
             self.world.node_mut(node).stalled_until = until;
         }
+        self.world.note_slowdown(PAUSE);
 
         while self.world.now < until && self.world.violation.is_none() {
             self.offer(CAPACITY / 2, SECONDS / 5);
@@ -122,6 +123,7 @@ impl Load<'_> {
 
     fn slow_down(&mut self, factor: u64, lasts: Time) {
         self.set_capacity(factor);
+        self.world.note_slowdown(lasts + RECOVERY_TIME);
         self.offer(CAPACITY / 2, lasts);
 
         self.set_capacity(1);
@@ -130,6 +132,7 @@ impl Load<'_> {
 
     fn overload(&mut self) {
         let rate = CAPACITY * self.plan.overload_factor;
+        self.world.note_slowdown(ONSET_TIME + 5 * SECONDS + RECOVERY_TIME);
         self.offer(rate, ONSET_TIME);
 
         let steady = self.world.now..self.world.now + 5 * SECONDS;

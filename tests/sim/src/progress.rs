@@ -120,6 +120,7 @@ pub(crate) fn block_entries(world: &mut World) {
     let others: Vec<usize> = voters(world).into_iter().filter(|&voter| voter != leader).collect();
     let [other, _, ..] = others[..] else { return };
     world.coverage.count(Count::BlockedLeader);
+    world.note_slowdown(patience(&world.scenario));
     world.set_conditions_around(leader, Conditions { largest_bytes: Some(VALUE_BYTES / 2), ..Conditions::default() });
     world.begin_at(leader, large_write(0), Bytes::from_static(b"served"), SECONDS);
     // Until the client has given up.

@@ -74,6 +74,7 @@ fn play_phases(world: &mut World) {
         match world.scenario.seed % 8 {
             0 | 2 => images::roll_back_majority(world),
             5 => images::copy_cluster(world),
+            1 | 6 | 7 => images::restore_volumes(world),
             _ => {}
         }
     }

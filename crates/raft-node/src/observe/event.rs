@@ -145,7 +145,7 @@ pub enum NodeEvent {
         /// The member.
         peer: NodeId,
     },
-    /// The leader has another history. The node no longer votes or acknowledges, and keeps all its data.
+    /// The leader has another history. The node ignores it, and sets its data aside if that leader keeps its majority.
     Forked {
         /// The leader.
         leader: NodeId,

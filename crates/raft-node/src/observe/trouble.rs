@@ -59,7 +59,8 @@ impl fmt::Display for Trouble {
             ),
             Self::Forked => f.write_str(
                 "the leader's log contradicts writes that were committed here, as after most disks were rolled back, so \
-                 the node takes no part; keep its data directory, and choose a history (docs/operate/disk-faults.md)",
+                 the node does not follow it; start all members, and if this lasts, choose a history \
+                 (docs/operate/disk-faults.md)",
             ),
             Self::ClusterCopied => f.write_str(
                 "the node belongs to a copy of a running cluster, so it takes no part; stop the copy, and create it from \

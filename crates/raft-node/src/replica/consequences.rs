@@ -112,6 +112,9 @@ impl<M: StateMachine, W> Replica<M, W> {
             return;
         }
 
+        let stored_by_leader = || self.disk_promises.stored_term(to);
+        let message = self.history.request_for_sample(&self.shared, &message, stored_by_leader).unwrap_or(message);
+
         self.shared.counters.messages_sent += 1;
         let entry_at_floor = self.log_repair.entry_at_floor(&self.shared, &message);
         self.shared.send(to, PeerMessage::Raft(message));

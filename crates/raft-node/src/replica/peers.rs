@@ -28,6 +28,7 @@ impl<M: StateMachine, W> Replica<M, W> {
 
             PeerEvent::Announced { from, announced } => {
                 self.disk_promises.handle_announced(&mut self.shared, from, &announced);
+                self.history.note_announced(&self.shared, &announced);
                 self.vetting.note_responsive(from.id);
                 self.membership.note_announced(&mut self.shared, from, announced);
             }
@@ -153,7 +154,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     fn handle_raft_message(&mut self, from: PeerIdentity, message: Message) {
         let contradiction = self.shared.raft().and_then(|raft| self.history.contradiction(raft, &message));
         if let Some(position) = contradiction.filter(|_| self.shared.is_member(from)) {
-            self.disk_promises.handle_fork(&mut self.shared, from.id, position);
+            self.disk_promises.handle_fork(&mut self.shared, from.id, message.term, position);
         }
 
         if !self.disk_promises.admits(&self.shared, from, &message) {

@@ -152,9 +152,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             self.shared.events.push(NodeEvent::FilesSetAside { folder });
         }
 
-        if let Some(mark) = storage.mark() {
-            self.disk_promises.note_mark(mark);
-        }
+        self.disk_promises.restore_mark(storage.mark());
         if !storage.has_space() {
             self.handle_disk_done(DiskCompletion::Full, None);
         }

@@ -90,11 +90,11 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     /// The random number by which peers recognise this process.
     pub(crate) const fn process_number(&self) -> u64 {
-        self.shared.config.protocol.seed
+        self.shared.process_number()
     }
 
     pub(crate) fn must_renounce_disk(&self) -> bool {
-        self.disk_promises.must_renounce()
+        self.disk_promises.must_renounce(&self.shared)
     }
 
     /// The folders in its data directory that hold what it has given up.

@@ -23,6 +23,8 @@ pub(super) struct Alarms {
     disks: BTreeMap<NodeId, DiskId>,
     /// The highest feature levels of the programs that were started.
     versions: BTreeSet<u32>,
+    /// Whether the test has injected anything that makes commands wait.
+    has_slowdown: bool,
     unanswered: usize,
     unanswered_bytes: usize,
 }
@@ -32,11 +34,17 @@ impl Alarms {
         self.of_nodes.insert((id, circumstance));
     }
 
+    pub(super) const fn note_slowdown(&mut self) {
+        self.has_slowdown = true;
+    }
+
     pub(super) fn note_version(&mut self, supported_level: u32) {
         self.versions.insert(supported_level);
 
         if self.versions.len() > 1 {
             self.of_cluster.insert(Circumstance::OldProgram);
+            // A command may wait for an old member, or for the next feature level.
+            self.note_slowdown();
         }
     }
 
@@ -66,7 +74,7 @@ impl Alarms {
         waited: Duration,
         timeout: Duration,
     ) -> Result<(), Finding> {
-        let own = Circumstance::of_failed_write(waited, timeout);
+        let own = Circumstance::of_failed_write(waited, timeout).filter(|_| self.has_slowdown);
         Guard::of_failure(failure).map_or(Ok(()), |guard| self.judge_with(id, guard, &failure, own))
     }
 
@@ -100,6 +108,21 @@ impl Alarms {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn waiting_alone_excuses_no_refusal() {
+        let mut alarms = Alarms::default();
+        let timeout = Duration::from_secs(5);
+        let judge = |alarms: &Alarms, waited| {
+            alarms.judge_failure(NodeId::new(1).unwrap(), Failure::Overloaded, waited, timeout)
+        };
+
+        assert!(judge(&alarms, timeout).is_err());
+
+        alarms.note_slowdown();
+        assert!(judge(&alarms, timeout).is_ok());
+        assert!(judge(&alarms, timeout / 10).is_err());
+    }
 
     #[test]
     fn a_second_version_excuses_a_rejection_for_its_level() {

@@ -139,6 +139,9 @@ impl<M: StateMachine> Cluster<M> {
             }
             (4, Some(Step::Deliver(link))) => self.rig.lose(link),
             (5..8, _) | (_, None) => {
+                // Messages and disks wait meanwhile.
+                self.rig.program.alarms.note_slowdown();
+
                 let pause = Duration::from_millis(self.draw() % 20);
                 self.rig.pass_time_to(self.rig.now.after(pause));
             }

@@ -146,6 +146,8 @@ impl<M: StateMachine> Cluster<M> {
 
     /// Cuts the power of a node. The seed decides which of its unsynced writes survive.
     pub fn crash(&mut self, node: NodeId) {
+        self.rig.program.alarms.note_slowdown();
+
         let random = &mut self.random;
         // Mixtures alone would hardly ever keep or lose everything.
         let share_kept = random.next_u32() % 3;
@@ -180,6 +182,8 @@ impl<M: StateMachine> Cluster<M> {
 
     /// Cuts all links of a node.
     pub fn isolate(&mut self, node: NodeId) {
+        self.rig.program.alarms.note_slowdown();
+
         for other in self.nodes().into_iter().filter(|other| *other != node) {
             self.rig.program.recording.push_fault(self.rig.now, node, Fault::Cut, Some(other));
             self.rig.program.recording.push_fault(self.rig.now, other, Fault::Cut, Some(node));

@@ -6,7 +6,7 @@ use std::time::Duration;
 use raft_core::{Entry, NodeId, Payload};
 use raft_node::cluster::Trouble;
 use raft_node::{Answer, Failure};
-use raft_storage::MemDisk;
+use raft_storage::{Mark, MemDisk};
 use rand_core::{Rng, SeedableRng};
 use rand_pcg::Pcg64Mcg;
 
@@ -71,8 +71,28 @@ fn roll_back_majority(cluster: &mut Cluster) -> NodeId {
     intact
 }
 
+/// Starts `id`, which has another history than the majority. It must end up as a voter, with its commands set aside.
+#[track_caller]
+fn check_rejoins(cluster: &mut Cluster, id: NodeId) {
+    let own = commands(cluster.server(id).disk.copy());
+    let other = cluster.leader();
+    cluster.program.may_renounce = true;
+
+    start(cluster, id);
+    assert!(cluster.run_until(|cluster| cluster.replica(id).trouble() == Some(Trouble::Forked)));
+    assert!(cluster.logged(id).contains("ALARM"), "{}", cluster.logged(id));
+
+    assert!(cluster.run_until(|cluster| !cluster.is_running(id)));
+    cluster.start(id);
+    assert!(cluster.run_until(|cluster| has_its_seat(cluster, other, id)));
+    cluster.write(1);
+
+    let [folder] = &cluster.server(id).disk.take_folders_set_aside()[..] else { panic!("expected one folder") };
+    assert_eq!(commands(folder.copy()), own);
+}
+
 #[test]
-fn a_server_that_was_down_keeps_its_writes_and_stays_out() {
+fn a_server_with_another_history_sets_its_writes_aside_and_rejoins() {
     for has_snapshot in [false, true] {
         let mut cluster = Cluster::stopped(3, 1);
         if has_snapshot {
@@ -81,51 +101,106 @@ fn a_server_that_was_down_keeps_its_writes_and_stays_out() {
         }
         cluster.start_all();
         cluster.settle();
+
         let intact = roll_back_majority(&mut cluster);
-
-        start(&mut cluster, intact);
-        let last = cluster.replica(intact).raft().unwrap().log().last_position();
-        pass(&mut cluster, 3);
-        assert!(cluster.logged(intact).contains("ALARM"), "{}", cluster.logged(intact));
-
-        // Not even the record of its commits is needed now.
-        cluster.crash(intact);
-        cluster.server(intact).disk.remove_durably("committed");
-        start(&mut cluster, intact);
-        pass(&mut cluster, 5);
-        assert_eq!(cluster.replica(intact).trouble(), Some(Trouble::Forked));
-        assert_eq!(cluster.replica(intact).raft().unwrap().log().last_position(), last);
-
-        let (read, local_read) = (cluster.read(intact), cluster.read_local(intact, 0));
-        assert_eq!(cluster.wait_for_answer(read), Answer::Failed(Failure::NoLeader));
-        assert_eq!(cluster.wait_for_answer(local_read), Answer::ReadReady);
-        cluster.write(1);
+        check_rejoins(&mut cluster, intact);
     }
 }
 
-/// After images of a stopped cluster, both histories begin with the same term.
+/// It deposes the majority's leader, and may be elected. The others must then elect one of their own again.
+#[test]
+fn a_later_term_does_not_stop_the_majority() {
+    for seed in 0..10 {
+        let mut cluster = Cluster::formed(3, seed);
+        let images = [n(2), n(3)].map(|id| cluster.server(id).disk.copy());
+
+        for _ in 0..3 {
+            let leader = cluster.leader();
+            kill(&mut cluster, leader);
+            pass(&mut cluster, 2);
+            start(&mut cluster, leader);
+            pass(&mut cluster, 1);
+            cluster.write(3);
+        }
+        pass(&mut cluster, 2);
+
+        cluster.ids().into_iter().for_each(|id| kill(&mut cluster, id));
+        start_on(&mut cluster, n(2), &images[0]);
+        start_on(&mut cluster, n(3), &images[1]);
+        pass(&mut cluster, 3);
+        cluster.write(2);
+        let of_majority = commands(cluster.server(cluster.leader()).disk.copy());
+
+        check_rejoins(&mut cluster, n(1));
+        assert!(commands(cluster.server(n(2)).disk.copy()).starts_with(&of_majority), "seed {seed}");
+    }
+}
+
+/// After images of a stopped cluster, both histories begin with the same term, so all their positions match.
 #[test]
 fn two_leaders_of_one_term_are_noticed() {
+    for later_writes in [0, 5, 20, 40] {
+        let mut cluster = Cluster::formed(3, 1);
+        cluster.ids().into_iter().for_each(|id| kill(&mut cluster, id));
+        let images = [n(2), n(3)].map(|id| cluster.server(id).disk.copy());
+
+        cluster.start_all();
+        cluster.settle();
+        cluster.write(20);
+        pass(&mut cluster, 2);
+        let term = cluster.replica(n(1)).status().term;
+
+        cluster.ids().into_iter().for_each(|id| kill(&mut cluster, id));
+        start_on(&mut cluster, n(2), &images[0]);
+        start_on(&mut cluster, n(3), &images[1]);
+        pass(&mut cluster, 3);
+        assert_eq!(cluster.replica(n(2)).status().term, term);
+
+        cluster.write(later_writes);
+        check_rejoins(&mut cluster, n(1));
+    }
+}
+
+#[test]
+fn a_heartbeat_that_has_waited_through_a_pause_proves_no_majority() {
     let mut cluster = Cluster::formed(3, 1);
-    cluster.ids().into_iter().for_each(|id| kill(&mut cluster, id));
-    let images = [n(2), n(3)].map(|id| cluster.server(id).disk.copy());
+    let intact = roll_back_majority(&mut cluster);
+    let leader = cluster.leader();
 
-    cluster.start_all();
-    cluster.settle();
-    cluster.write(20);
-    pass(&mut cluster, 2);
-    let term = cluster.replica(n(1)).status().term;
+    start(&mut cluster, intact);
+    assert!(cluster.run_until(|cluster| cluster.replica(intact).trouble() == Some(Trouble::Forked)));
 
-    cluster.ids().into_iter().for_each(|id| kill(&mut cluster, id));
-    start_on(&mut cluster, n(2), &images[0]);
-    start_on(&mut cluster, n(3), &images[1]);
+    cluster.paused.insert(intact);
+    let third = cluster.ids().into_iter().find(|id| ![leader, intact].contains(id)).unwrap();
+    kill(&mut cluster, third);
     pass(&mut cluster, 3);
-    assert_eq!(cluster.replica(n(2)).status().term, term);
+    cluster.paused.clear();
+    pass(&mut cluster, 3);
 
-    start(&mut cluster, n(1));
-    cluster.write(2);
-    pass(&mut cluster, 1);
-    assert_eq!(cluster.replica(n(1)).trouble(), Some(Trouble::Forked));
+    assert!(cluster.is_running(intact));
+}
+
+/// Release 0.1.6 has asked its operator to choose a history.
+#[test]
+fn a_disk_with_the_mark_of_a_fork_keeps_its_writes_in_place() {
+    let mut cluster = Cluster::formed(3, 1);
+    let intact = roll_back_majority(&mut cluster);
+    Mark::Forked.put_on(cluster.server(intact).disk.clone()).unwrap();
+    let own = commands(cluster.server(intact).disk.copy());
+
+    start(&mut cluster, intact);
+    pass(&mut cluster, 5);
+    assert_eq!(cluster.replica(intact).trouble(), Some(Trouble::Forked));
+    assert_eq!(commands(cluster.server(intact).disk.copy()), own);
+
+    let (read, local_read) = (cluster.read(intact), cluster.read_local(intact, 0));
+    assert_eq!(cluster.wait_for_answer(read), Answer::Failed(Failure::NoLeader));
+    assert_eq!(cluster.wait_for_answer(local_read), Answer::ReadReady);
+    cluster.write(1);
+
+    kill(&mut cluster, intact);
+    cluster.server(intact).disk.remove_durably("forked");
+    check_rejoins(&mut cluster, intact);
 }
 
 #[test]

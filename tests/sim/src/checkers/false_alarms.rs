@@ -4,11 +4,13 @@
 
 use std::collections::BTreeSet;
 use std::fmt::Display;
+use std::ops::Range;
 
 use raft_node::testing::guards::{Circumstance, Guard};
 use redis_engine::Cause;
 
 use super::Violation;
+use crate::time::Time;
 
 const PROPERTY: &str = "No false alarm";
 
@@ -41,6 +43,26 @@ impl FalseAlarms {
 
     pub(crate) fn has_noted(&self, node: usize, circumstance: Circumstance) -> bool {
         self.0.get(node).is_some_and(|machine| machine.contains(&circumstance))
+    }
+}
+
+/// When injected faults hold the cluster up: disjoint periods, in their order.
+#[derive(Debug, Default)]
+pub(crate) struct Slowdowns(Vec<Range<Time>>);
+
+impl Slowdowns {
+    /// Notes a period that begins now.
+    pub(crate) fn note(&mut self, period: Range<Time>) {
+        match self.0.last_mut() {
+            Some(last) if period.start <= last.end => last.end = last.end.max(period.end),
+            Some(_) | None => self.0.push(period),
+        }
+    }
+
+    /// How much of `wait` they cover.
+    pub(crate) fn within(&self, wait: &Range<Time>) -> Time {
+        let overlap = |period: &Range<Time>| period.end.min(wait.end).saturating_sub(period.start.max(wait.start));
+        self.0.iter().map(overlap).sum()
     }
 }
 
@@ -82,6 +104,18 @@ pub(crate) const fn guard_of_closure(cause: Cause) -> Guard {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_the_injected_part_of_a_wait_counts() {
+        let mut slowdowns = Slowdowns::default();
+        for period in [10..20, 15..30, 16..17, 50..60] {
+            slowdowns.note(period);
+        }
+
+        assert_eq!(slowdowns.within(&(0..100)), 30);
+        assert_eq!(slowdowns.within(&(25..55)), 10);
+        assert_eq!(slowdowns.within(&(30..50)), 0);
+    }
 
     #[test]
     fn an_overeager_guard_is_planted_for_each_kind() {

@@ -1,17 +1,26 @@
-//! The plan of a calm run: it has no fault, and only the events of any cluster's day. So no guard has an excuse.
+//! The plan of a calm run: it has only the ordinary events, which any cluster meets. So next to no guard has an excuse.
 
 use super::{FaultKind, PlannedFault, SAFETY_PHASE, Scenario, Settings, USUAL_LIMIT_BYTES};
 use crate::random::Random;
 use crate::time::{MILLIS, SECONDS};
 
-const INNOCENT: [FaultKind; 6] = [
+const ORDINARY: [FaultKind; 9] = [
     FaultKind::Pause,
     FaultKind::PauseAfterClock,
     FaultKind::Stop,
     FaultKind::StopAll,
     FaultKind::Transfer,
     FaultKind::TouchFiles,
+    FaultKind::Crash,
+    FaultKind::Stall,
+    FaultKind::SlowLink,
 ];
+
+impl FaultKind {
+    pub(crate) fn is_ordinary(self) -> bool {
+        ORDINARY.contains(&self)
+    }
+}
 
 impl Scenario {
     /// The same cluster with the usual limits and one version. Its clients still have short deadlines, and leave.
@@ -22,15 +31,15 @@ impl Scenario {
             supported_levels: Vec::new(),
             ..self.settings
         };
-        let faults = draw_innocent(&mut Random::new(self.seed, 71));
+        let faults = draw_ordinary(&mut Random::new(self.seed, 71));
 
         Self { joining_nodes: 0, twin: None, settings, faults, ..self }
     }
 }
 
 /// A subset of the kinds, so that some runs have many of each.
-fn draw_innocent(random: &mut Random) -> Vec<PlannedFault> {
-    let enabled: Vec<FaultKind> = INNOCENT.into_iter().filter(|_| random.chance(600)).collect();
+fn draw_ordinary(random: &mut Random) -> Vec<PlannedFault> {
+    let enabled: Vec<FaultKind> = ORDINARY.into_iter().filter(|_| random.chance(600)).collect();
     let pause = random.pick(&[SECONDS / 2, 2 * SECONDS, 5 * SECONDS]);
 
     let mut events = Vec::new();

@@ -1,6 +1,7 @@
 //! Where the guards of the servers show, and are given to the property *No false alarm*.
 
 use std::fmt::Display;
+use std::time::Duration;
 
 use kv_store::Refusal;
 use kv_store::api::{RequestErrorKind, ResponseBody};
@@ -14,6 +15,7 @@ use crate::checkers::answers::{self, Answered};
 use crate::checkers::false_alarms;
 use crate::checkers::identity::Rejection;
 use crate::scenario::LATEST_LEVEL;
+use crate::time::{MILLIS, SECONDS, Time};
 
 impl World {
     /// Notes what a run contains from its beginning.
@@ -32,8 +34,14 @@ impl World {
         }
     }
 
+    /// Notes that the run holds the cluster up from now on. Afterwards, it needs time to connect and to elect a leader.
+    pub(crate) fn note_slowdown(&mut self, lasts: Time) {
+        let aftermath = SECONDS + 4 * self.scenario.settings.election_timeout_ms * MILLIS;
+        self.checkers.slowdowns.note(self.now..self.now + lasts + aftermath);
+    }
+
     /// Judges a guard by all that has happened to its machine.
-    pub(super) fn judge_guard(&mut self, node: usize, guard: Guard, sign: &dyn Display) {
+    pub(crate) fn judge_guard(&mut self, node: usize, guard: Guard, sign: &dyn Display) {
         self.judge_guard_with(node, guard, sign, None);
     }
 
@@ -90,10 +98,14 @@ impl World {
             RequestErrorKind::NoSpace => Some(Guard::SpaceRefusal),
             _ => None,
         };
+        let Some(guard) = guard else { return };
 
-        let own = Circumstance::of_failed_write(waited, timeout);
-        if let Some(guard) = guard {
-            self.judge_guard_with(node, guard, &format_args!("{kind:?} after {waited:?} of {timeout:?}"), own);
-        }
+        let wait = self.now.saturating_sub(waited.as_nanos() as Time)..self.now;
+        // The disks and links of some runs are always slower than the shortest timeouts.
+        let injected = self.checkers.slowdowns.within(&wait) + self.longest_exchange();
+        let held_up = Duration::from_nanos(injected).min(waited);
+
+        let sign = format_args!("{kind:?} after {waited:?} of {timeout:?}, of which faults explain {held_up:?}");
+        self.judge_guard_with(node, guard, &sign, Circumstance::of_failed_write(held_up, timeout));
     }
 }

@@ -15,7 +15,7 @@ use super::links::SERVES;
 use crate::coverage::Count;
 use crate::disk::{Misdirected, SimDisk};
 use crate::node::{DiskState, KvServer, ProcessEvent, index_of};
-use crate::time::SECONDS;
+use crate::time::{MILLIS, SECONDS};
 
 /// By then the election timer of a copy has run out.
 const LATER: Instant = Instant(10_000_000_000);
@@ -95,15 +95,20 @@ impl World {
         }
 
         // Only a leader that lasts is known to have a majority.
-        let [first, end] = [LATER, Instant(2 * LATER.0)].map(|now| {
+        let interval = self.scenario.settings.heartbeat_ms * MILLIS;
+        let mut now = LATER;
+        let mut end = Next::Wait;
+        while matches!(end, Next::Wait) && now.0 < 2 * LATER.0 {
             old.server.step(now, PeerEvent::Message { from, message: PeerMessage::Raft(heartbeat.clone()) }.into());
             let (replies, next) = old.run(now);
             sent.extend(replies);
-            next
-        });
+            end = next;
+            now.0 += interval;
+        }
 
+        let has_waited = now.0 > LATER.0 + interval;
         let is_silent = !sent.iter().any(|(_, message)| matches!(message, PeerMessage::Raft(_)));
-        if !is_silent || !matches!(first, Next::Wait) || !matches!(end, Next::Fail(NodeError::DiskOutdated)) {
+        if !is_silent || !has_waited || !matches!(end, Next::Fail(NodeError::DiskOutdated)) {
             let what = format!("{} has sent {sent:?}, and ended with {end:?}", old.identity.id);
             return self.require_property("A disk that has forgotten an entry does not count", Err(what));
         }

@@ -41,6 +41,8 @@ impl World {
         self.trace.line(self.now, || {
             format!("fault {index}: {:?}, at n{}, for {} ms", fault.kind, node + 1, fault.lasts / MILLIS)
         });
+        self.note_fault(&fault);
+
         match fault.kind {
             FaultKind::Crash => self.inject_crash(node, &fault),
             FaultKind::CrashAll => self.inject_crash_of_all(&mut choice, &fault),
@@ -110,6 +112,15 @@ impl World {
             FaultKind::DeleteFiles => self.delete_files(node, &mut choice),
             FaultKind::RollBack => self.plan_rollback(index, node, &fault),
             FaultKind::Clone => self.start_clone(node),
+        }
+    }
+
+    fn note_fault(&mut self, fault: &PlannedFault) {
+        // Other faults may strike later, or leave damage that only the healing ends.
+        let lasts = if fault.kind.is_ordinary() { fault.lasts } else { self.scenario.heal_at.saturating_sub(self.now) };
+
+        if fault.kind != FaultKind::TouchFiles {
+            self.note_slowdown(lasts);
         }
     }
 

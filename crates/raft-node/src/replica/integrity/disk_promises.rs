@@ -5,8 +5,9 @@
 //! precedes all its requests, and once a second. The server on that disk compares. What a disk holds only grows, so a late
 //! message never makes a sound disk look outdated.
 //!
-//! An outdated server takes no part in the protocol. Once a leader has kept its majority without it, it gives up its disk ID,
-//! sets its files aside, and rejoins as a learner (rule 2). A server whose `history` contradicts the leader's never does that.
+//! An outdated server takes no part in the protocol. A server whose `history` contradicts a leader's ignores only that leader, so
+//! a majority that shares its history elects another one. Once a leader has kept its majority without either kind of server,
+//! that server gives up its disk ID, sets its files aside, and rejoins as a learner (rule 2).
 //!
 //! A copy that runs beside its original may have forgotten nothing yet. The member is the process that this server's own
 //! link reaches, and another one waits until that link ends. It is a clone only if the first process still answers afterwards.
@@ -32,7 +33,9 @@ const MAX_DISKS: usize = 256;
 #[derive(Debug, Default)]
 pub(crate) struct DiskPromises {
     disks: BTreeMap<(NodeId, DiskId), PeerDisk>,
-    standing: Standing,
+    /// Why this server's own disk does not count. Only release 0.1.6 has written [`Mark::Forked`].
+    mark: Option<Mark>,
+    ignored_leader: Option<IgnoredLeader>,
     /// What the driver has not been asked to put on the disk yet.
     due_mark: Option<Mark>,
     testify_at: Instant,
@@ -78,16 +81,25 @@ impl PeerDisk {
     }
 }
 
-/// What is known of this server's own disk.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum Standing {
-    #[default]
-    Sound,
-    /// With the term of the latest leader, and since when that is heard.
-    Outdated(Option<(Term, Instant)>),
-    /// Outdated, and the others have a leader with a majority.
-    Dispensable,
-    Forked,
+/// The latest leader that this server does not answer.
+#[derive(Clone, Copy, Debug)]
+struct IgnoredLeader {
+    /// After a rollback, a term can have two leaders.
+    id: NodeId,
+    term: Term,
+    /// Its heartbeats have arrived without a gap from then until `heard_at`.
+    heard_since: Instant,
+    heard_at: Instant,
+}
+
+impl IgnoredLeader {
+    const fn new(id: NodeId, term: Term, now: Instant) -> Self {
+        Self { id, term, heard_since: now, heard_at: now }
+    }
+
+    fn is(&self, id: NodeId, term: Term) -> bool {
+        self.id == id && self.term == term
+    }
 }
 
 impl DiskPromises {
@@ -97,22 +109,21 @@ impl DiskPromises {
 
     /// Whether this server takes no part in the protocol.
     pub(in crate::replica) fn is_silent(&self) -> bool {
-        self.standing != Standing::Sound
+        self.mark.is_some()
     }
 
-    pub(in crate::replica) const fn trouble(&self) -> Option<Trouble> {
-        match self.standing {
-            Standing::Sound => None,
-            Standing::Outdated(_) | Standing::Dispensable => Some(Trouble::DiskOutdated),
-            Standing::Forked => Some(Trouble::Forked),
+    pub(in crate::replica) fn trouble(&self, shared: &Shared) -> Option<Trouble> {
+        let term = shared.raft().map(Raft::term).unwrap_or_default();
+
+        match self.mark {
+            Some(Mark::Outdated) => Some(Trouble::DiskOutdated),
+            Some(Mark::Forked) => Some(Trouble::Forked),
+            None => self.ignored_leader.is_some_and(|leader| leader.term >= term).then_some(Trouble::Forked),
         }
     }
 
-    pub(in crate::replica) const fn note_mark(&mut self, mark: Mark) {
-        self.standing = match mark {
-            Mark::Outdated => Standing::Outdated(None),
-            Mark::Forked => Standing::Forked,
-        };
+    pub(in crate::replica) const fn restore_mark(&mut self, mark: Option<Mark>) {
+        self.mark = mark;
     }
 
     pub(crate) const fn take_due_mark(&mut self) -> Option<Mark> {
@@ -120,29 +131,40 @@ impl DiskPromises {
     }
 
     /// Whether this server must stop, and return with a new disk ID.
-    pub(in crate::replica) fn must_renounce(&self) -> bool {
-        self.standing == Standing::Dispensable
+    pub(in crate::replica) fn must_renounce(&self, shared: &Shared) -> bool {
+        // A leader steps down within the maximum election timeout unless a majority responds (§6.2), and this server does not.
+        let proof = 2 * shared.config.protocol.election_timeout_max;
+        let has_majority = |leader: IgnoredLeader| leader.heard_at.since(leader.heard_since) >= proof;
+
+        // The operator was asked to choose a history, and may want this one.
+        self.ignored_leader.is_some_and(has_majority) && self.mark != Some(Mark::Forked)
     }
 
-    /// Handles the proof that `leader` has another history, by its entry at `position`.
-    pub(in crate::replica) fn handle_fork(&mut self, shared: &mut Shared, leader: NodeId, position: LogPosition) {
-        if self.standing != Standing::Forked {
-            self.note_mark(Mark::Forked);
-            self.due_mark = Some(Mark::Forked);
+    /// Handles the proof that the `leader` of `term` has another history, by its entry at `position`.
+    pub(in crate::replica) fn handle_fork(
+        &mut self,
+        shared: &mut Shared,
+        leader: NodeId,
+        term: Term,
+        position: LogPosition,
+    ) {
+        let is_new = self.ignored_leader.is_none_or(|ignored| ignored.term < term);
+
+        if is_new && !self.is_silent() {
+            self.ignored_leader = Some(IgnoredLeader::new(leader, term, shared.now));
             shared.events.push(NodeEvent::Forked { leader, position });
         }
     }
 
-    /// A leader steps down within the maximum election timeout unless a majority responds (§6.2), and this server does not.
-    fn handle_heartbeat(&mut self, shared: &Shared, term: Term) {
-        let Standing::Outdated(heard) = &mut self.standing else { return };
-        if heard.is_none_or(|(known, _)| known < term) {
-            *heard = Some((term, shared.now));
-        }
+    fn note_ignored_heartbeat(&mut self, shared: &Shared, from: NodeId, term: Term) {
+        let now = shared.now;
 
-        let proof = 2 * shared.config.protocol.election_timeout_max;
-        if heard.is_some_and(|(known, since)| known == term && shared.now.since(since) >= proof) {
-            self.standing = Standing::Dispensable;
+        // After a gap, such as a pause of this process, a heartbeat may be much older than it looks.
+        let longest_gap = shared.config.protocol.election_timeout_min;
+        match &mut self.ignored_leader {
+            Some(leader) if leader.term > term => {}
+            Some(leader) if leader.is(from, term) && now.since(leader.heard_at) < longest_gap => leader.heard_at = now,
+            Some(_) | None => self.ignored_leader = Some(IgnoredLeader::new(from, term, now)),
         }
     }
 
@@ -211,9 +233,10 @@ impl DiskPromises {
         from: PeerIdentity,
         Message { term, body }: &Message,
     ) -> bool {
-        if self.is_silent() {
+        let is_ignored = self.ignored_leader.is_some_and(|leader| leader.is(from.id, *term) && is_from_leader(body));
+        if self.is_silent() || is_ignored {
             if matches!(body, Body::Heartbeat { .. }) && shared.formed.is_some() {
-                self.handle_heartbeat(shared, *term);
+                self.note_ignored_heartbeat(shared, from.id, *term);
             }
             return false;
         }
@@ -281,6 +304,12 @@ impl DiskPromises {
         }
     }
 
+    /// The latest term of which `peer` is known to have stored a committed entry.
+    pub(in crate::replica) fn stored_term(&self, peer: NodeId) -> Term {
+        let disks = self.disks.iter().filter(|((id, _), _)| *id == peer);
+        disks.map(|(_, peer_disk)| Term(peer_disk.promises.stored.0)).max().unwrap_or_default()
+    }
+
     /// Followers hear nothing else from each other, and one of them may be the only one left that knows.
     pub(in crate::replica) fn tick(&mut self, shared: &mut Shared) {
         let Some(raft) = shared.raft().filter(|_| shared.now >= self.testify_at) else { return };
@@ -301,11 +330,22 @@ impl DiskPromises {
         }
 
         if let Some(evidence) = forgotten(shared, promises) {
-            self.note_mark(Mark::Outdated);
+            self.mark = Some(Mark::Outdated);
             self.due_mark = Some(Mark::Outdated);
             shared.events.push(NodeEvent::DiskOutdated { witness: peer, evidence });
         }
     }
+}
+
+const fn is_from_leader(body: &Body) -> bool {
+    matches!(
+        body,
+        Body::AppendEntries { .. }
+            | Body::InstallSnapshot { .. }
+            | Body::Heartbeat { .. }
+            | Body::TimeoutNow { .. }
+            | Body::ReadIndexReply { .. }
+    )
 }
 
 /// The term and the index of the last committed entry up to `index`.

@@ -5,8 +5,13 @@
 //!
 //! The proof is a position in the leader's log that cannot follow from what this server knows to be committed, or two different
 //! entries at one position. It does not say which history is the right one.
+//!
+//! A majority that has forgotten a term elects a second leader for it. The consistency check (§3.5) then passes although the logs
+//! differ. So if nothing shows that a leader has been through a term together with this server, the server has it resend an entry
+//! of that term, and compares.
 
-use raft_core::{Body, Entry, Log, LogIndex, LogPosition, Message, Raft};
+use raft_core::{AppendResult, Body, Entry, Log, LogIndex, LogPosition, Message, Raft, Term};
+use raft_net::Announcement;
 use raft_storage::Notices;
 
 use crate::replica::shared::Shared;
@@ -15,6 +20,12 @@ use crate::replica::shared::Shared;
 pub(in crate::replica) struct History {
     /// This server has known its log to be committed up to here, perhaps before its start.
     committed: LogIndex,
+    /// The term of the last entry at the start.
+    restored_term: Term,
+    /// The latest term of which a peer has seen this disk store entries; `None` before the first handshake.
+    remembered_term: Option<Term>,
+    /// The latest term whose leader has had a reply to its entries.
+    answered_term: Term,
     pub(in crate::replica) notices: Notices,
 }
 
@@ -24,7 +35,52 @@ impl History {
         let recorded = notices.committed();
         let is_in_log = shared.raft().is_some_and(|raft| raft.log().position(recorded.index) == Some(recorded));
 
-        Self { committed: if is_in_log { recorded.index } else { LogIndex(0) }, notices }
+        let committed = if is_in_log { recorded.index } else { LogIndex(0) };
+        let restored_term = shared.raft().map(|raft| raft.log().last_position().term).unwrap_or_default();
+
+        Self { committed, restored_term, notices, ..Self::default() }
+    }
+
+    /// A peer that remembers a term has run ever since, so it was not rolled back to an earlier one.
+    pub(in crate::replica) fn note_announced(&mut self, shared: &Shared, announced: &Announcement) {
+        let (stored_term, _) = announced.promises.stored;
+
+        if announced.to_disk == Some(shared.config.disk.0) {
+            self.remembered_term = self.remembered_term.max(Some(Term(stored_term)));
+        }
+    }
+
+    /// Returns a rejection that makes a leader resend one entry, if the first `reply` to it would agree on a term that both may have
+    /// had apart. `stored_by_leader` returns the latest term that the leader is known to have stored.
+    pub(in crate::replica) fn request_for_sample(
+        &mut self,
+        shared: &Shared,
+        reply: &Message,
+        stored_by_leader: impl FnOnce() -> Term,
+    ) -> Option<Message> {
+        let Message { term, body: Body::AppendEntriesReply(result) } = *reply else { return None };
+        if term <= self.answered_term {
+            return None;
+        }
+        self.answered_term = term;
+
+        let log = shared.raft()?.log();
+        let (prev, agreed) = match result {
+            AppendResult::Matched(index) => (log.position(index)?, log.position(index)?),
+            AppendResult::Mismatch { prev, hint } => (prev, hint),
+        };
+
+        let is_in_doubt = if agreed.term <= self.restored_term {
+            // This server brings entries that no peer has seen it store.
+            self.remembered_term.is_some_and(|remembered| remembered < agreed.term)
+        } else {
+            // A later leader brings entries that this server has not seen it store.
+            agreed.term < term && agreed == log.last_position() && stored_by_leader() < agreed.term
+        };
+
+        let sample = log.entry(agreed.index).filter(|_| is_in_doubt)?;
+        let hint = log.position(sample.position.index.previous())?;
+        Some(Message { term, body: Body::AppendEntriesReply(AppendResult::Mismatch { prev, hint }) })
     }
 
     /// Has the storage record the last committed entry that is on the disk.

@@ -1,7 +1,8 @@
 //! The property *No false alarm*: a guard fires only in a run that contains its fault.
 //!
 //! A *guard* refuses, erases, exits or closes in order to protect the user. This table lists each kind once, with the faults
-//! that excuse it. The test cluster and the simulator both judge by it. It is not covered by the promise of compatibility.
+//! that excuse it. An excuse is something that the run has injected, and never the guard's own trigger. The test cluster and the
+//! simulator both judge by this table. It is not covered by the promise of compatibility.
 
 mod signs;
 
@@ -13,8 +14,8 @@ use std::time::Duration;
 pub enum Circumstance {
     /// Clients write more than the cluster's links, disks, machines or limits can take.
     Overload,
-    /// The refused request has itself waited for much of its timeout.
-    Delay,
+    /// The run has held the cluster up for much of the refused request's timeout, as with a slow disk or a partition.
+    Slowdown,
     /// The disk of any node is full.
     FullDisk,
     /// A write to the disk fails.
@@ -27,6 +28,10 @@ pub enum Circumstance {
     RolledBackDisk,
     /// The data directories of a majority were.
     RolledBackMajority,
+    /// All data directories were restored from snapshots of different times.
+    RestoredVolumes,
+    /// They were, and the entries in which their histories differ are compacted.
+    CompactedHistories,
     /// Any node has returned with another disk, or runs on two machines.
     ReplacedDisk,
     /// A copy of a data directory runs beside its original.
@@ -78,23 +83,25 @@ macro_rules! guards {
 
 guards! {
     /// A request is refused as `Overloaded`.
-    Shedding: Overload | Delay;
+    Shedding: Overload | Slowdown;
     /// Writes are refused for a lack of space.
     SpaceRefusal: FullDisk;
 
     /// A state is taken to be wrong.
-    Quarantine: FaultyMachine;
+    Quarantine: FaultyMachine | CompactedHistories;
     /// The state of a durable machine is taken to be lost.
     StateLoss: LostMachine;
     /// A disk is marked as outdated.
     Mark: RolledBackDisk;
-    /// A node takes no part, because the leader has another history.
-    Fork: RolledBackMajority;
+    /// A node ignores a leader that has another history.
+    Fork: RolledBackMajority | RestoredVolumes;
+    /// A node stays out of its cluster until an operator acts.
+    Exclusion: RolledBackDisk;
 
     /// Files are taken to be corrupt or lost, and are cut or written again.
-    Repair: CorruptDisk | DeletedFiles | RolledBackDisk;
+    Repair: CorruptDisk | DeletedFiles | RolledBackDisk | RestoredVolumes;
     /// A node gives up its disk ID, and sets its files aside.
-    Erasure: CorruptDisk | DeletedFiles | RolledBackDisk;
+    Erasure: CorruptDisk | DeletedFiles | RolledBackDisk | RestoredVolumes;
 
     /// A node exits, or does not start, because it cannot write.
     WriteExit: FailingDisk | FullDisk;
@@ -139,13 +146,13 @@ impl Guard {
 }
 
 impl Circumstance {
-    /// What excuses the refusal of a write that has `waited`.
+    /// What excuses the refusal of a write, if injected faults have `held_up` the cluster for so long while it waited.
     ///
     /// A server sheds a command after two fifths of its timeout at the earliest. The rest of the margin is for the clocks of
     /// a follower and its leader.
     #[must_use]
-    pub fn of_failed_write(waited: Duration, timeout: Duration) -> Option<Self> {
-        (waited >= timeout * 3 / 10).then_some(Self::Delay)
+    pub fn of_failed_write(held_up: Duration, timeout: Duration) -> Option<Self> {
+        (held_up >= timeout * 3 / 10).then_some(Self::Slowdown)
     }
 }
 
