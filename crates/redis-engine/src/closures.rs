@@ -116,7 +116,7 @@ impl Reason {
     };
     pub(crate) const ABSENT: Self = Self {
         cause: Cause::Abandoned,
-        text: "this node was paused or cut off, so it does not resend a write that its client may have given up",
+        text: "a leader has served while this node was paused or cut off, so a write that may be outdated is not resent",
     };
     pub(crate) const INTERRUPTED_SUBSCRIBER: Self = Self {
         cause: Cause::MissedMessage,

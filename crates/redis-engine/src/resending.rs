@@ -1,4 +1,6 @@
 //! What a node may send to a new executor for a client that may have left.
+//!
+//! A closed connection loses its unanswered writes and blocking pops. An open one loses only its writes, and only if its node was absent.
 
 use std::collections::VecDeque;
 
@@ -30,17 +32,22 @@ impl Session {
         self.check_input()?;
         let Some((doubt, input)) = doubt.zip(self.unanswered()) else { return Ok(()) };
 
-        match (Stake::of_input(input), doubt) {
-            (Stake::Nothing, _) => Ok(()),
-            (Stake::Write, Doubt::ClosedAtOnce) if !self.may_have_run() => Ok(()),
-            (_, Doubt::ClosedAtOnce | Doubt::Closed) => Err(Reason::ABANDONED),
-            (_, Doubt::NodeWasAbsent) => Err(Reason::ABSENT),
+        let stakes = Stake::of_input(input);
+        let has_write = stakes.contains(&Stake::Write);
+        let has_pop = stakes.contains(&Stake::Job);
+
+        match doubt {
+            Doubt::ClosedAtOnce if has_pop || (has_write && self.may_have_run()) => Err(Reason::ABANDONED),
+            Doubt::Closed if has_pop || has_write => Err(Reason::ABANDONED),
+            // A pop overwrites nothing, and Redis too gives a job to any worker whose socket is open.
+            Doubt::NodeWasAbsent if has_write => Err(Reason::ABSENT),
+            Doubt::ClosedAtOnce | Doubt::Closed | Doubt::NodeWasAbsent => Ok(()),
         }
     }
 }
 
-/// What commands may do if they run without their client.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+/// What a command may do if it runs without its client.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stake {
     Nothing,
     Write,
@@ -48,18 +55,21 @@ enum Stake {
 }
 
 impl Stake {
-    fn of_input(input: &VecDeque<u8>) -> Self {
+    fn of_input(input: &VecDeque<u8>) -> Vec<Self> {
         let mut input = BytesMut::from_iter(input.iter().take(INSPECTED_BYTES));
         let mut decoder = RequestDecoder::default();
 
         // A long pipeline may go on in the socket.
-        let mut stake = if input.len() < INSPECTED_BYTES { Self::Nothing } else { Self::Write };
+        let mut stakes = Vec::from_iter((input.len() == INSPECTED_BYTES).then_some(Self::Write));
         while !input.is_empty() {
-            let Ok(Some(request)) = decoder.decode(&mut input, &SHORT_REQUEST) else { return stake.max(Self::Write) };
+            let Ok(Some(request)) = decoder.decode(&mut input, &SHORT_REQUEST) else {
+                stakes.push(Self::Write);
+                break;
+            };
             let command = commands::table(Mode::Combined).find(&request);
-            stake = stake.max(command.map_or(Self::Write, Self::of));
+            stakes.push(command.map_or(Self::Write, Self::of));
         }
-        stake
+        stakes
     }
 
     fn of(command: &Command) -> Self {

@@ -17,8 +17,6 @@ use crate::closed::{Closed, NO_NEXT_LEADER};
 use crate::node::{Caller, ClientGuard};
 use crate::upstream::{Event, Mailbox, Opening, Outlet, Switch};
 
-/// A link that was lost during a pause is given up within this time after it.
-const JUST_WOKEN: Duration = Duration::from_secs(1);
 const NOT_EXECUTED: &[u8] = b"-LOADING raftd had no leader, and runs no late write for a connection that is closed\r\n";
 
 /// What the connections of a gateway share.
@@ -146,13 +144,8 @@ impl Connections {
     }
 
     async fn next_outlet(&self, former: Outlet, connection: &mut Connection) -> Result<Outlet, Reason> {
-        let detached_at = self.clock.monotonic();
         connection.session.get_mut().detach(former.settled())?;
-        connection.presence.get_mut().note_waiting(detached_at);
-
-        // A follower that was paused may never have missed its leader, and only lose its link.
-        let awake = connection.socket.time_since_pause().filter(|awake| *awake < JUST_WOKEN);
-        let woke_at = awake.map(|awake| detached_at.saturating_sub(awake));
+        connection.presence.get_mut().note_waiting(self.clock.monotonic());
 
         // A link stays open for as long as anybody could send on it.
         let generation = former.generation;
@@ -162,8 +155,10 @@ impl Connections {
         let next = self.stopping.run_until_cancelled(self.switch.outlet(generation, 2 * self.patience)).await;
         let next = next.ok_or(Reason::STOPPING)?.ok_or(NO_NEXT_LEADER)?;
 
-        let absent_until = self.contact.borrow().absent_until().max(woke_at);
-        connection.check_resending(&next, self.clock.monotonic(), absent_until).await?;
+        let now = self.clock.monotonic();
+        let woke_at = connection.socket.time_since_pause().and_then(|awake| now.checked_sub(awake));
+        let absent_until = self.contact.borrow().absent_until(woke_at);
+        connection.check_resending(&next, now, absent_until).await?;
         Ok(next)
     }
 }

@@ -1,8 +1,9 @@
 //! Whether a client may have left. One that times out goes on at another node, and its old command must not overtake what it does there.
 //!
-//! The end of its input shows that. But the end may be lost with the network, so a node that was *absent*, which means paused or cut off
-//! while a leader served others, cannot know. All times are on one monotonic clock.
+//! The end of its input shows that. But the end may be lost with the network or with a frozen host, so a node cannot know if it was
+//! *absent*: a leader elsewhere has served others without it. A pause alone is no absence. All times are on one monotonic clock.
 
+use std::ops::Range;
 use std::time::Duration;
 
 /// No machine vanishes and starts again within this time.
@@ -19,7 +20,7 @@ pub enum Doubt {
     ClosedAtOnce,
     /// The same after a longer wait.
     Closed,
-    /// Its node would not have noticed.
+    /// The connection is open, but its node might not have noticed its end.
     NodeWasAbsent,
 }
 
@@ -58,12 +59,13 @@ impl Presence {
     #[must_use]
     pub fn doubt(&self, now: Duration, absent_until: Option<Duration>) -> Option<Doubt> {
         let seen_at = self.last_input.max(self.attached_at);
-        if absent_until.is_some_and(|until| seen_at <= until) {
-            return Some(Doubt::NodeWasAbsent);
+        let was_absent = absent_until.is_some_and(|until| seen_at <= until);
+        if !self.has_ended {
+            return was_absent.then_some(Doubt::NodeWasAbsent);
         }
 
-        let has_waited = now >= self.waits_since + MIN_TIMEOUT;
-        self.has_ended.then_some(if has_waited { Doubt::Closed } else { Doubt::ClosedAtOnce })
+        let has_waited = was_absent || now >= self.waits_since + MIN_TIMEOUT;
+        Some(if has_waited { Doubt::Closed } else { Doubt::ClosedAtOnce })
     }
 
     /// Whether a reset comes from the client's program. Some libraries close a connection in that way, which overtakes the acknowledgement
@@ -75,14 +77,17 @@ impl Presence {
 }
 
 /// When a node has known which leader.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Contact {
     /// Of the latest leader.
     term: u64,
     /// Present while it knows no leader.
     lost_at: Option<Duration>,
-    /// From when to when it has last been without the leader of that term.
-    gap: (Duration, Duration),
+    /// When it has last found the leader of that term, and when it had lost it before, unless that leader was new.
+    found_at: Duration,
+    former_loss: Option<Duration>,
+    /// When a new leader has last served without this node.
+    unnoticed: Range<Duration>,
     absent_until: Option<Duration>,
 }
 
@@ -96,26 +101,31 @@ impl Contact {
 
         let lost_at = self.lost_at.take();
         if std::mem::replace(&mut self.term, term) != term {
-            self.gap = (Duration::ZERO, now);
-        } else if let Some(lost_at) = lost_at {
-            self.gap = (lost_at, now);
+            self.former_loss = None;
+            self.found_at = now;
+        } else if lost_at.is_some() {
+            self.former_loss = lost_at;
+            self.found_at = now;
         }
     }
 
     /// Notes since when the executor of that leader serves clients.
     pub fn note_executor(&mut self, serves_since: Duration, election_timeout: Duration) {
-        let (from, until) = self.gap;
-        let missed = until.saturating_sub(from.max(serves_since));
+        let missed_since = self.former_loss.unwrap_or_default().max(serves_since);
+        if self.found_at > missed_since + election_timeout.max(MIN_ABSENCE) {
+            self.absent_until = Some(self.found_at);
+        }
 
-        if missed > election_timeout.max(MIN_ABSENCE) {
-            self.absent_until = Some(until);
+        if self.former_loss.is_none() {
+            self.unnoticed = serves_since..self.found_at;
         }
     }
 
-    /// The end of the node's last absence.
+    /// The end of the node's last absence, given the end of its last pause. No time is too short if a new leader has served during that.
     #[must_use]
-    pub const fn absent_until(&self) -> Option<Duration> {
-        self.absent_until
+    pub fn absent_until(&self, woke_at: Option<Duration>) -> Option<Duration> {
+        let was_replaced = woke_at.is_some_and(|woke_at| self.unnoticed.contains(&woke_at));
+        self.absent_until.max(was_replaced.then_some(self.unnoticed.end))
     }
 }
 
@@ -129,20 +139,24 @@ mod tests {
 
     #[test]
     fn a_node_was_absent_only_if_a_leader_has_served_without_it() {
-        for (what, leaders, serves_since, is_absent) in [
-            ("a paused leader", &[(20, Some(2))][..], 11, true),
-            ("cut off from a new leader", &[(10, None), (20, Some(2))], 11, true),
-            ("cut off from the same leader", &[(10, None), (19, None), (20, Some(1))], 1, true),
-            ("a long election", &[(10, None), (20, Some(2))], 20, false),
-            ("a lost heartbeat", &[(19, None), (20, Some(1))], 1, false),
-            ("a link that is opened late", &[(10, Some(2)), (20, Some(2))], 10, false),
+        for (what, leaders, serves_since, woke_at, is_absent) in [
+            ("cut off from a new leader", &[(10, None), (20, Some(2))][..], 11, None, true),
+            ("cut off from the same leader", &[(10, None), (19, None), (20, Some(1))], 1, None, true),
+            ("a long election", &[(10, None), (20, Some(2))], 20, None, false),
+            ("a lost heartbeat", &[(19, None), (20, Some(1))], 1, None, false),
+            ("a link that is opened late", &[(10, Some(2)), (20, Some(2))], 10, None, false),
+            ("a busy node", &[(20, Some(2))], 18, None, false),
+            ("a leader that is replaced during its pause", &[(20, Some(2))], 18, Some(19), true),
+            ("an election after a pause of all", &[(20, Some(2))], 19, Some(18), false),
+            ("a paused follower", &[(18, None), (20, Some(1))], 1, Some(19), false),
+            ("a pause after the election", &[(20, Some(2))], 18, Some(21), false),
         ] {
             let mut contact = Contact::default();
             contact.note_leader(at(1), Some(1));
             leaders.iter().for_each(|(time, term)| contact.note_leader(at(*time), *term));
 
-            contact.note_executor(at(serves_since), at(1));
-            assert_eq!(contact.absent_until(), is_absent.then_some(at(20)), "{what}");
+            contact.note_executor(at(serves_since), at(3));
+            assert_eq!(contact.absent_until(woke_at.map(at)), is_absent.then_some(at(20)), "{what}");
         }
     }
 
@@ -155,6 +169,16 @@ mod tests {
             let doubts = [None, Some(at(4)), Some(at(6))].map(|absent_until| presence.doubt(at(7), absent_until));
             assert_eq!(doubts, [None, None, Some(Doubt::NodeWasAbsent)]);
         }
+    }
+
+    #[test]
+    fn a_connection_that_has_ended_during_an_absence_has_not_ended_at_once() {
+        let mut presence = Presence::default();
+        presence.note_waiting(at(7));
+        presence.note_end();
+
+        let doubts = [None, Some(at(6))].map(|absent_until| presence.doubt(at(7), absent_until));
+        assert_eq!(doubts, [Some(Doubt::ClosedAtOnce), Some(Doubt::Closed)]);
     }
 
     #[test]

@@ -56,6 +56,21 @@ fn only_reads_are_resent_for_a_client_that_may_have_left() {
     }
 }
 
+#[test]
+fn after_an_absence_an_open_connection_keeps_its_wait_for_a_job_but_no_write() {
+    for (wait, add, _) in QUEUES {
+        for (unanswered, is_resent) in
+            [(wait.to_owned(), true), (format!("{add}; {wait}"), false), (format!("{wait}; {add}"), false)]
+        {
+            let mut rig = Rig::with_connections(1);
+            rig.send(0, &lines(&unanswered));
+
+            let session = &rig.connections[0].session;
+            assert_eq!(session.check_resending(Some(Doubt::NodeWasAbsent)).is_ok(), is_resent, "{unanswered}");
+        }
+    }
+}
+
 /// As with `echo SET k v | nc`.
 #[test]
 fn a_brief_planned_change_drops_no_write_of_a_closed_connection() {
