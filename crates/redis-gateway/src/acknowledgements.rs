@@ -90,9 +90,8 @@ impl<'a> Acknowledgements<'a> {
         }
         if error.is_some() {
             self.awaited.borrow_mut().clear();
-        } else {
-            self.input_ended_at.set(Some(Instant::now()));
         }
+        self.input_ended_at.set(Some(Instant::now()));
     }
 
     /// A client that has closed both halves answers a reply with a reset, which disconnects the socket.

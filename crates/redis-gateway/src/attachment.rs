@@ -128,7 +128,7 @@ impl Attachment<'_> {
         if self.mailbox.window.is_unlimited() { session.check_input() } else { Ok(()) }
     }
 
-    /// Some libraries close a connection by resetting it. To the executor, the client has then ended it like any other.
+    /// A close becomes a reset if a reply is unread, and some libraries always reset. What the client has sent runs all the same.
     async fn end_input(&self, error: Option<io::Error>, acknowledgements: &Acknowledgements<'_>) -> Ending {
         self.presence.borrow_mut().note_end();
 
@@ -136,7 +136,7 @@ impl Attachment<'_> {
         acknowledgements.handle_end(error.as_ref(), is_reset_deliberate).await;
         self.report(Event::InputEnded).await;
 
-        let Some(error) = error else { return std::future::pending().await };
+        let Some(error) = error.filter(|error| !is_reset(error)) else { return std::future::pending().await };
         broken_by(error)
     }
 
@@ -148,6 +148,7 @@ impl Attachment<'_> {
     ) -> io::Result<Ending> {
         let socket = self.socket;
         let mut bytes = 0;
+        let mut has_reader = true;
 
         loop {
             let dispatches = self.mailbox.take(&self.outlet.upstream).await;
@@ -161,11 +162,11 @@ impl Attachment<'_> {
                 // A write to a client that has left succeeds once, so without acknowledgements that must be asked before.
                 let may_arrive =
                     delivery.wants_report && (socket.acknowledged_bytes().is_some() || !socket.has_peer_closed());
-                writer.write_all(&delivery.bytes).await?;
-                writer.flush().await?;
+                // After a reset the replies are discarded, so that the rest of the input can run.
+                has_reader = has_reader && write_unless_reset(writer, &delivery.bytes).await?;
                 bytes += delivery.bytes.len() as u64;
 
-                if may_arrive {
+                if may_arrive && has_reader {
                     acknowledgements.expect(bytes);
                 }
                 if delivery.wants_report {
@@ -192,6 +193,25 @@ impl Attachment<'_> {
         session.handle(notice);
         session.is_dismissed()
     }
+}
+
+/// Returns `false` if the client has reset the connection.
+async fn write_unless_reset(writer: &mut (impl AsyncWrite + Unpin), bytes: &[u8]) -> io::Result<bool> {
+    let writing = async {
+        writer.write_all(bytes).await?;
+        writer.flush().await
+    };
+
+    match writing.await {
+        Ok(()) => Ok(true),
+        Err(error) if is_reset(&error) => Ok(false),
+        Err(error) => Err(error),
+    }
+}
+
+/// Only the first call after a reset reports it as such. Later writes find a broken pipe.
+fn is_reset(error: &io::Error) -> bool {
+    matches!(error.kind(), io::ErrorKind::ConnectionReset | io::ErrorKind::BrokenPipe)
 }
 
 /// The system ends a connection whose client has taken nothing for a minute. Any other error comes from the client.
