@@ -1,7 +1,7 @@
 //! Notices that this process was paused: it was stopped, frozen or swapped out.
 //!
 //! The kernel takes input meanwhile. Its client may have timed out, closed the connection and gone on at another server, and the old
-//! request would then overtake its later ones.
+//! request would then overtake its later ones. So that input is dropped. A sole server has the later ones too, and runs all in order.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -10,6 +10,8 @@ use std::time::{Duration, Instant};
 const BEAT_INTERVAL_MS: u64 = 100;
 /// A shorter gap between two beats happens on any busy machine, and few clients time out within it.
 const MIN_PAUSE_MS: u64 = 500;
+/// Enough for all threads to pass on what has waited in closed connections, and short beside a pause.
+const HEAD_START_MS: u64 = 100;
 
 /// When a process has last run, and when it has last woken from a pause.
 #[derive(Debug)]
@@ -18,6 +20,7 @@ pub struct Pulse {
     last_beat_ms: AtomicU64,
     /// Zero before the first pause.
     woke_ms: AtomicU64,
+    is_sole_server: AtomicBool,
     /// Since that was last reported.
     has_dropped: AtomicBool,
 }
@@ -42,7 +45,25 @@ impl Pulse {
     }
 
     const fn since(start: Instant) -> Self {
-        Self { start, last_beat_ms: AtomicU64::new(0), woke_ms: AtomicU64::new(0), has_dropped: AtomicBool::new(false) }
+        Self {
+            start,
+            last_beat_ms: AtomicU64::new(0),
+            woke_ms: AtomicU64::new(0),
+            is_sole_server: AtomicBool::new(false),
+            has_dropped: AtomicBool::new(false),
+        }
+    }
+
+    /// Notes whether clients have no other server to go to.
+    pub fn set_sole_server(&self, is_sole_server: bool) {
+        // As in `beat`, the readers should not compete for this memory.
+        if self.is_sole_server() != is_sole_server {
+            self.is_sole_server.store(is_sole_server, Ordering::Relaxed);
+        }
+    }
+
+    fn is_sole_server(&self) -> bool {
+        self.is_sole_server.load(Ordering::Relaxed)
     }
 
     /// Returns `woke_ms`. Each reader beats too, since it may wake before the timer does.
@@ -79,6 +100,14 @@ impl Pauses {
         Some(now.duration_since(self.pulse.start + Duration::from_millis(woke_ms)))
     }
 
+    /// Until when a request must wait, so that those of closed connections go first.
+    pub(crate) fn held_until(&self, now: Instant, is_closed: impl FnOnce() -> bool) -> Option<Instant> {
+        let woke_at = now - self.time_since_last(now)?;
+        let until = woke_at + Duration::from_millis(HEAD_START_MS);
+
+        (now < until && self.pulse.is_sole_server() && !is_closed()).then_some(until)
+    }
+
     /// Whether input has waited through a pause, in a connection that is closed now. `age` tells when the last of it has arrived.
     pub(crate) fn is_abandoned(
         &self,
@@ -87,7 +116,7 @@ impl Pauses {
         age: impl FnOnce() -> Option<Duration>,
     ) -> bool {
         let woke_ms = self.pulse.beat(now);
-        if woke_ms == self.outlasted_ms.load(Ordering::Relaxed) {
+        if woke_ms == self.outlasted_ms.load(Ordering::Relaxed) || self.pulse.is_sole_server() {
             return false;
         }
 
@@ -127,5 +156,20 @@ mod tests {
             let read = || pauses.is_abandoned(at(1_000), || is_closed, || Some(Duration::from_millis(age_ms)));
             assert_eq!([read(), read()], [is_abandoned; 2], "{what}");
         }
+    }
+
+    #[test]
+    fn a_sole_server_drops_nothing_and_lets_closed_connections_go_first() {
+        let start = Instant::now();
+        let at = |time_ms| start + Duration::from_millis(time_ms);
+        let pauses = Pauses::new(Arc::new(Pulse::since(start)));
+        assert_eq!(pauses.held_until(at(1_000), || false), None, "it has other servers");
+
+        pauses.pulse.set_sole_server(true);
+        assert!(!pauses.is_abandoned(at(1_000), || true, || Some(Duration::from_millis(500))));
+
+        assert_eq!(pauses.held_until(at(1_010), || true), None);
+        assert_eq!(pauses.held_until(at(1_010), || false), Some(at(1_100)));
+        assert_eq!(pauses.held_until(at(1_100), || false), None);
     }
 }

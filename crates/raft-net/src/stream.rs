@@ -67,7 +67,7 @@ impl Stream {
     }
 
     /// The same for a server. If the process is paused and the other side closes the connection meanwhile, its input is dropped, and
-    /// reading fails.
+    /// reading fails. That does not apply to a [sole server](Pulse::set_sole_server).
     ///
     /// # Errors
     /// If the connection is closed.
@@ -279,6 +279,14 @@ impl Socket {
         self.0.as_ref()?.0.pauses.as_ref()?.time_since_last(Instant::now())
     }
 
+    /// Returns until when a request of this socket must wait, if a sole server has just woken from a pause. A client that has timed out
+    /// has closed its earlier connection, which another thread may be reading.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn held_until(&self) -> Option<Instant> {
+        self.0.as_ref()?.0.pauses.as_ref()?.held_until(Instant::now(), || self.has_peer_closed())
+    }
+
     /// Returns whether the other side has closed its half of the connection or is gone, without reading from it.
     #[must_use]
     pub fn has_peer_closed(&self) -> bool {
@@ -303,6 +311,17 @@ impl Socket {
             *tcp = TcpStream::from_std(tcp.as_fd().try_clone_to_owned()?.into())?;
         }
         Ok(())
+    }
+
+    /// Lets the tasks run whose sockets had input before this one was [moved](Self::move_to_current_runtime) to their runtime. Bytes that
+    /// were [peeked](Stream::peek) would otherwise overtake that input.
+    #[doc(hidden)]
+    pub async fn yield_to_earlier_input(self) {
+        // The system reports sockets in the order in which they became ready, and this one is ready for writing from the start.
+        let is_reported =
+            |context: &mut Context<'_>| self.tcp().map_or(Poll::Ready(Ok(())), |tcp| tcp.poll_write_ready(context));
+        // The first read reports any error.
+        let _ = std::future::poll_fn(is_reported).await;
     }
 
     /// Ends the connection, from any thread.

@@ -239,11 +239,15 @@ impl<N: Node> Thread<N> {
             return;
         }
 
+        let socket = stream.socket().clone();
         let shared = Rc::clone(&self.shared);
         let view = self.node.view();
         let first_term = view.borrow().route.term();
         let accepted_at = shared.clock.monotonic();
         self.connections.spawn_local(async move {
+            // A client that has timed out on an older connection may send its next write on this one.
+            socket.yield_to_earlier_input().await;
+
             let Connections { ref switch, ref closed, patience, .. } = *shared;
             match arrival {
                 Arrival::Client(stream, caller, guard) => match switch.outlet(0, patience).await {

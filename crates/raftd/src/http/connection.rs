@@ -18,7 +18,7 @@ use hyper_util::rt::TokioIo;
 use raft_net::{Socket, Stream};
 use raft_node::metrics::Limit;
 use tokio::sync::Notify;
-use tokio::time::{sleep, timeout};
+use tokio::time::{sleep, sleep_until, timeout};
 use tokio_util::sync::CancellationToken;
 use tracing::debug;
 
@@ -99,18 +99,22 @@ pub(crate) async fn serve<S: Site>(site: Arc<S>, http: HttpConnection) {
     }
 
     let requested = Notify::new();
+    let socket = stream.socket().clone();
     let respond = |request: Parts, body: RequestBody| {
         requested.notify_one();
         visit.connection.note_request();
         let shared = Arc::clone(&shared);
+        let held_until = socket.held_until();
         async move {
+            if let Some(until) = held_until {
+                sleep_until(until.into()).await;
+            }
             let (site, visit, session) = &*shared;
             site.respond(&request, body, visit, session).await
         }
     };
-    let end = wait_for_end(&requested, visit, (!is_http2).then(|| stream.socket().clone()));
-    let socket = stream.socket().clone();
-    let moved_bytes = move || {
+    let end = wait_for_end(&requested, visit, (!is_http2).then(|| socket.clone()));
+    let moved_bytes = || {
         // Where the system does not count acknowledgements, a download still shows in what its buffer accepts.
         let sent_bytes = socket.acknowledged_bytes().unwrap_or_else(|| socket.written_bytes());
         sent_bytes + socket.received_bytes().unwrap_or(0)

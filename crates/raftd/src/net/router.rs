@@ -223,6 +223,7 @@ impl ProtocolRouter {
         let serving = (self.handlers.http)(http);
         let task = self.http_threads.spawn(async move {
             if socket.move_to_current_runtime().is_ok() {
+                socket.yield_to_earlier_input().await;
                 serving.await;
             }
         });

@@ -11,9 +11,11 @@ mod timer;
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
+use std::sync::Arc;
 use std::time::Duration;
 
 use raft_core::{Instant, LogIndex};
+use raft_net::Pulse;
 use raft_storage::FsDisk;
 use tokio::sync::{broadcast, watch};
 use tokio_util::sync::CancellationToken;
@@ -61,6 +63,7 @@ pub(super) struct EventLoop<M: StateMachine, S: Service<M>> {
     pub(super) logger: Logger,
     pub(super) collector: MetricsCollector,
     pub(super) limits: IoLimits,
+    pub(super) pulse: Arc<Pulse>,
     /// The leader, for the handles that wait for one.
     pub(super) leader: KnownLeader,
     pub(super) applied: watch::Sender<LogIndex>,
@@ -148,6 +151,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
         publish(&self.leader.0, self.server.replica().leadership());
         publish(&self.applied, self.server.replica().applied_index());
         publish(&self.awaited_level, self.server.replica().awaited_level());
+        self.pulse.set_sole_server(self.server.replica().configuration().is_some_and(|members| members.len() == 1));
 
         self.collector.note_state(began, self.server.replica());
         self.logger.log_due(began);

@@ -99,6 +99,10 @@ impl Acceptor {
         self.shared.entry.get_or_init(|| entry);
     }
 
+    pub(crate) fn pulse(&self) -> Arc<Pulse> {
+        Arc::clone(&self.shared.pulse)
+    }
+
     pub(crate) fn slots(&self) -> &ClientSlots {
         &self.shared.slots
     }

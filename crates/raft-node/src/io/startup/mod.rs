@@ -203,6 +203,7 @@ fn connect<M: StateMachine, S: Service<M>>(
         logger,
         collector: MetricsCollector::new(config.heartbeat_interval),
         limits: acceptor.limits(config),
+        pulse: acceptor.pulse(),
         leader: KnownLeader(leader),
         applied,
         awaited_level,
