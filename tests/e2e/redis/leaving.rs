@@ -1,10 +1,12 @@
-//! Clients that give up while a node is paused. What they leave behind must not run.
+//! Pauses, and clients that close. What a client leaves behind must not overtake its later writes, and nothing else may be lost.
 
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpStream};
+use std::time::{Duration, Instant};
 
 use raftd_tests::http::{get, scrape};
 use raftd_tests::patience::{PATIENCE, until};
+use raftd_tests::redis::insist;
 use raftd_tests::{Cluster, Redis};
 
 use super::{STEADY, roles};
@@ -26,6 +28,12 @@ fn reply_on(mut stream: TcpStream) -> String {
     // A reset is an end too.
     let _ = stream.read_to_string(&mut reply);
     reply
+}
+
+/// Lets a pause last long enough to be noticed. With all nodes paused, none can tell the time.
+fn prolong_pause() {
+    let began = Instant::now();
+    until(|| began.elapsed(), |pause| *pause > Duration::from_millis(700));
 }
 
 fn wait_for_abandoned(address: &str, count: f64) {
@@ -60,12 +68,13 @@ fn a_follower_that_was_paused_runs_nothing_for_closed_connections() {
 }
 
 #[test]
-fn no_job_goes_to_a_worker_that_may_have_left_while_the_leader_was_paused() {
+fn a_leader_that_is_replaced_during_its_pause_keeps_its_waiting_workers_and_resends_no_write() {
     let mut cluster = Cluster::start_with(3, &STEADY);
     let (leader, follower) = roles(&cluster);
-    let [mut idle, mut reader, mut unheard] = [(); 3].map(|()| Redis::ready(&cluster.address(leader)));
-    let [mut producer, mut gone, mut staying] = [(); 3].map(|()| Redis::ready(&cluster.address(follower)));
-    for worker in [&mut unheard, &mut gone, &mut staying] {
+    let [mut idle, mut reader, mut writer, mut staying] = [(); 4].map(|()| Redis::ready(&cluster.address(leader)));
+    let mut producer = Redis::ready(&cluster.address(follower));
+    let mut gone = [leader, follower].map(|node| Redis::ready(&cluster.address(node)));
+    for worker in gone.iter_mut().chain([&mut staying]) {
         worker.send(&["BLMOVE", "jobs", "active", "LEFT", "LEFT", "0"]).unwrap();
     }
     reader.send(&["XREAD", "BLOCK", "0", "STREAMS", "news", "0"]).unwrap();
@@ -73,13 +82,104 @@ fn no_job_goes_to_a_worker_that_may_have_left_while_the_leader_was_paused() {
 
     cluster.node(leader).pause();
     drop(gone);
-    assert_eq!(producer.ask("BLPOP nothing 0.1"), "nil");
+    // To its node, this is also a client whose close was lost.
+    writer.send(&["SET", "state", "old"]).unwrap();
+    assert_eq!(producer.ask("SET state new"), "OK");
     assert_eq!([producer.ask("RPUSH jobs a b c"), producer.ask("XADD news 1 f v")], ["3", "1-0"]);
-    assert_eq!(staying.receive().unwrap(), "a");
     wait_for_abandoned(&cluster.address(follower), 1.0);
     cluster.node(leader).resume();
 
-    assert!(unheard.receive().is_err());
-    wait_for_abandoned(&cluster.address(leader), 1.0);
-    assert_eq!([reader.receive().unwrap(), idle.ask("LRANGE jobs 0 -1")], ["news 1-0 f v", "b c"]);
+    assert_eq!([staying.receive().unwrap(), reader.receive().unwrap()], ["a", "news 1-0 f v"]);
+    assert!(writer.receive().is_err());
+    assert_eq!([idle.ask("LRANGE jobs 0 -1"), idle.ask("GET state")], ["b c", "new"]);
+}
+
+#[test]
+fn a_pause_of_any_node_or_of_all_closes_no_waiting_worker() {
+    const WAITS: [&str; 3] =
+        ["BRPOP list 0", "BZPOPMIN sorted 0", "XREADGROUP GROUP g w COUNT 1 BLOCK 0 STREAMS stream >"];
+    let mut cluster = Cluster::start(3);
+    let address = cluster.address(1);
+    insist(&mut Redis::ready(&address), &address, "XGROUP CREATE stream g 0 MKSTREAM");
+
+    let mut workers = Vec::new();
+    for node in cluster.ids() {
+        for wait in WAITS {
+            let mut worker = Redis::ready(&cluster.address(node));
+            worker.send(&Vec::from_iter(wait.split(' '))).unwrap();
+            workers.push(worker);
+        }
+    }
+
+    for paused in [&[1][..], &[2], &[3], &[1, 2, 3]] {
+        Redis::ready(&address).wait_for_info("blocked_clients:9");
+        paused.iter().for_each(|node| cluster.node(*node).pause());
+        prolong_pause();
+        paused.iter().for_each(|node| cluster.node(*node).resume());
+    }
+
+    let mut producer = Redis::ready(&address);
+    for job in ["job1", "job2", "job3"] {
+        for add in ["LPUSH list", "ZADD sorted 1", "XADD stream * name"] {
+            insist(&mut producer, &address, &format!("{add} {job}"));
+        }
+    }
+    for mut worker in workers {
+        assert!(worker.receive().unwrap().contains("job"));
+    }
+}
+
+#[test]
+fn a_single_node_runs_in_order_all_that_it_has_received_during_a_pause() {
+    const CLIENTS: usize = 20;
+    let mut cluster = Cluster::start(1);
+    let address = cluster.address(1);
+    let earlier = [(); CLIENTS].map(|()| Redis::ready(&address));
+
+    cluster.node(1).pause();
+    for (number, mut client) in earlier.into_iter().enumerate() {
+        client.send(&["RPUSH", "order", &number.to_string()]).unwrap();
+    }
+    let push = |number| send_and_close(&address, &format!("*3\r\n$5\r\nRPUSH\r\n$5\r\norder\r\n$2\r\n{number}\r\n"));
+    let later = Vec::from_iter((CLIENTS..2 * CLIENTS).map(push));
+
+    // The successor of a write may come on a connection that a pool has opened earlier.
+    let mut pooled = TcpStream::connect(&address).unwrap();
+    pooled.set_read_timeout(Some(PATIENCE)).unwrap();
+    let timed_out = send_and_close(&address, PUT);
+    prolong_pause();
+    pooled
+        .write_all(b"PUT /kv/old HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: 3\r\n\r\nnew")
+        .unwrap();
+    cluster.node(1).resume();
+
+    assert!(later.into_iter().map(reply_on).all(|reply| reply.starts_with(':')));
+    let expected = Vec::from_iter((0..2 * CLIENTS).map(|number| number.to_string()));
+    assert_eq!(Redis::ready(&address).ask("LRANGE order 0 -1"), expected.join(" "));
+
+    assert!([timed_out, pooled].map(reply_on).iter().all(|reply| reply.starts_with("HTTP/1.1 20")));
+    assert_eq!(get(&address, "/kv/old").unwrap(), (200, "new".to_owned()));
+}
+
+/// An unread reply turns a close into a reset, which also fails the node's next reply.
+#[test]
+fn all_writes_run_of_a_client_that_closes_without_reading() {
+    const INCR: &str = "*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n";
+    let cluster = Cluster::start_with(3, &STEADY);
+    let (leader, follower) = roles(&cluster);
+    let mut reader = Redis::ready(&cluster.address(follower));
+
+    let mut sent = 0;
+    for node in [leader, follower] {
+        for writes in [1, 1, 1, 10, 500] {
+            let mut client = TcpStream::connect(cluster.address(node)).unwrap();
+            client.set_nodelay(true).unwrap();
+            client.write_all(INCR.as_bytes()).unwrap();
+            client.peek(&mut [0]).unwrap();
+
+            client.write_all(INCR.repeat(writes).as_bytes()).unwrap();
+            sent += 1 + writes;
+        }
+    }
+    until(|| reader.ask("GET n"), |count| *count == sent.to_string());
 }

@@ -73,7 +73,7 @@ fn no_connection_of_a_surviving_node_ends_and_every_counter_is_exact() {
             _ => drop(until(|| cluster.ctl().run(&["leader", "transfer"]), |answer| answer.code == 0)),
         }
 
-        // A node that was paused cannot know whether its clients still wait, so it may close them too.
+        // A leader that was replaced during its pause cannot know whether its writers still wait, so it may close them too.
         let has_failed = |node| node == leader && change % 3 < 2;
         for (key, counter) in counters.iter_mut().enumerate().filter(|(_, counter)| has_failed(counter.node)) {
             if !counter.passes(counter.count.load(Ordering::SeqCst) + 2) {
