@@ -237,6 +237,7 @@ counts! {
     RedisNotResumed => "Redis connections that an executor could not resume",
     RedisWriteLeftBehind => "Redis clients that left a write at a node without an executor",
     RedisHalfClosed => "Redis clients that closed their half of the connection",
+    RedisWorkerKept => "waiting Redis workers that were kept although a leader had served without their node",
     RedisMessage => "messages that reached a Redis subscriber",
     RedisInvalidation => "invalidations that reached a Redis client",
     RedisProbe => "Redis reads that were compared with the committed log",

@@ -78,7 +78,7 @@ impl Scenario {
         settings.leader_priorities = draw_priorities(seed, nodes + joining_nodes);
         let mut of_versions = Random::new(seed, 11);
         settings.supported_levels = draw_levels(&mut of_versions, nodes + joining_nodes);
-        let redis = draw_redis(&mut Random::new(seed, 50), &settings);
+        let redis = draw_redis(&mut Random::new(seed, 50), 200, &settings);
         let is_upgraded = settings.supported_levels.iter().any(|level| *level < LATEST_LEVEL);
         let mut of_users = Random::new(seed, 13);
         // A third of all clusters; mostly those that need not wait for an upgrade.

@@ -1,12 +1,13 @@
 //! The plan of a calm run: it has only the ordinary events, which any cluster meets. So next to no guard has an excuse.
 
-use super::{FaultKind, PlannedFault, SAFETY_PHASE, Scenario, Settings, USUAL_LIMIT_BYTES};
+use super::{FaultKind, PlannedFault, RedisPlan, SAFETY_PHASE, Scenario, Settings, USUAL_LIMIT_BYTES, draw_redis};
 use crate::random::Random;
 use crate::time::{MILLIS, SECONDS};
 
-const ORDINARY: [FaultKind; 9] = [
+const ORDINARY: [FaultKind; 10] = [
     FaultKind::Pause,
     FaultKind::PauseAfterClock,
+    FaultKind::PauseAll,
     FaultKind::Stop,
     FaultKind::StopAll,
     FaultKind::Transfer,
@@ -33,7 +34,11 @@ impl Scenario {
         };
         let faults = draw_ordinary(&mut Random::new(self.seed, 71));
 
-        Self { joining_nodes: 0, twin: None, settings, faults, ..self }
+        let redis = draw_redis(&mut Random::new(self.seed, 50), 600, &settings);
+        let redis =
+            redis.map(|plan| RedisPlan { mishap_per_mille: 0, oblivious_per_mille: 0, has_faults: false, ..plan });
+
+        Self { joining_nodes: 0, twin: None, redis, settings, faults, ..self }
     }
 }
 

@@ -31,6 +31,8 @@ pub(crate) enum FaultKind {
     Pause,
     /// The same, right after it has read the clock.
     PauseAfterClock,
+    /// All of them at once, as on one host.
+    PauseAll,
     /// A server is cut off from all peers.
     Isolate,
     /// The leader is cut off from all peers.

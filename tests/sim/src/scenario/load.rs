@@ -65,6 +65,7 @@ impl Scenario {
             large_batches: 0,
             mishap_per_mille: 0,
             oblivious_per_mille: 0,
+            has_faults: true,
             has_long_string: false,
             has_lease_reads: false,
         };

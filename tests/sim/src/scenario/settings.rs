@@ -93,6 +93,8 @@ pub(crate) struct RedisPlan {
     pub(crate) mishap_per_mille: u64,
     /// How many executors learn only seconds later that their server has lost the leadership.
     pub(crate) oblivious_per_mille: u64,
+    /// Whether anything is done to the gateways: the above, torn batches, disks that seem full, and followers without sessions.
+    pub(crate) has_faults: bool,
     /// Whether one of the strings is long enough to be stored in chunks.
     pub(crate) has_long_string: bool,
     /// Whether executors use the read lease of their server, if that has one.
@@ -183,14 +185,15 @@ pub(super) fn draw_leases(random: &mut Random, nodes: usize, election_timeout_ms
     }
 }
 
-/// In a fifth of the runs. Scripts and large batches are rare, because they take long.
-pub(super) fn draw_redis(random: &mut Random, settings: &Settings) -> Option<RedisPlan> {
-    random.chance(200).then(|| RedisPlan {
+/// Scripts and large batches are rare, because they take long.
+pub(super) fn draw_redis(random: &mut Random, per_mille: u64, settings: &Settings) -> Option<RedisPlan> {
+    random.chance(per_mille).then(|| RedisPlan {
         has_receipts: random.chance(700),
         has_scripts: random.chance(150),
         large_batches: random.pick(&[0, 0, 0, 3]),
         mishap_per_mille: random.pick(&[0, 20, 50, 100]),
         oblivious_per_mille: random.pick(&[0, 500, 1_000]),
+        has_faults: true,
         // In smaller pieces, the transfer of a snapshot with that string would take most of a run.
         has_long_string: settings.snapshot_chunk_bytes >= 8 << 10 && random.chance(700),
         has_lease_reads: random.chance(700),

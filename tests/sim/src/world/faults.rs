@@ -51,6 +51,7 @@ impl World {
                 self.await_command(node, &mut choice, fault);
             }
             FaultKind::Pause | FaultKind::PauseAfterClock => self.inject_pause(node, &fault),
+            FaultKind::PauseAll => (0..self.nodes.len()).for_each(|node| self.inject_pause(node, &fault)),
             FaultKind::Isolate
             | FaultKind::IsolateLeader
             | FaultKind::FreezeLeader

@@ -56,7 +56,8 @@ pub enum Circumstance {
     Move,
     /// A client breaks the protocol, takes too much memory or stops reading, or is thrown out by another.
     BadClient,
-    /// The server that has executed a connection's requests is out of reach, or does so no more.
+    /// An injected fault has taken a connection from its executor. A pause, a transfer or a restart of another server counts only for a
+    /// connection that has something at stake, and never for a worker that just waits for a job.
     Failover,
     /// A node was started again, and its peer has not noticed the end of their old link yet.
     Restart,

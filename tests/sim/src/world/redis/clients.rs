@@ -8,6 +8,7 @@ use redis_resp::Reply;
 
 use super::commands::{Call, Question, Role};
 use super::gateway::Gateway;
+use super::interruptions::Exposure;
 use super::sessions::Way;
 use super::{Downward, Redis, RedisEvent};
 use crate::checkers::Violation;
@@ -42,6 +43,16 @@ struct Connection {
 }
 
 impl Connection {
+    fn exposure(&self, role: Role) -> Exposure {
+        let only_waits = matches!(role, Role::Worker) && self.calls.len() <= 1 && !self.way.is_half_closed;
+        if only_waits { Exposure::Nothing } else { Exposure::Something }
+    }
+
+    /// Whether its client still expects something that Redis would give it. A half-close ends the wait for a job.
+    fn is_wanted(&self) -> bool {
+        !self.way.is_half_closed || self.calls.iter().any(|call| !matches!(call, Call::Pop))
+    }
+
     fn abandon(&self, world: &mut World, client: usize) {
         world.trace.line(world.now, || format!("r{client} loses its connection"));
         world.coverage.add(Count::RedisUnknown, self.calls.len() as u64);
@@ -159,7 +170,7 @@ impl Redis {
 
     fn connect(&mut self, world: &mut World, client: usize, role: Role) -> Option<Connection> {
         // At a later executor, the audit might come before the last jobs are pushed back.
-        let has_session = !matches!(role, Role::Auditor) && self.random.chance(800);
+        let has_session = !matches!(role, Role::Auditor) && (!self.plan.has_faults || self.random.chance(800));
         let gateway = self.client(client).gateway;
         let way = self.open_way(world, gateway, has_session)?;
 
@@ -212,7 +223,15 @@ impl Redis {
             return self.resume_left(world, id);
         };
 
-        if !self.may_resume(world, &connection.way, connection.calls.is_empty()) {
+        let paused_until = world.node(connection.way.home).paused_until;
+        if paused_until > world.now {
+            world.schedule_redis(paused_until + self.delay(), RedisEvent::Resume { connection: id });
+            self.client(client).connection = Some(connection);
+            return;
+        }
+
+        let exposure = connection.exposure(self.client(client).role);
+        if !self.may_resume(world, &connection.way, &connection.calls, exposure) {
             connection.abandon(world, client);
             return self.pause(world, client);
         }
@@ -236,6 +255,11 @@ impl Redis {
             }
             Downward::Dispatch(_) | Downward::Ended => self.leave_executor(world, client, &mut connection),
         };
+
+        if !goes_on && connection.is_wanted() && !world.is_healed {
+            let exposure = connection.exposure(self.client(client).role);
+            self.judge_interruption(world, connection.way.home, exposure, &format_args!("r{client} is disconnected"));
+        }
 
         self.client(client).connection = Some(connection);
         if !goes_on {

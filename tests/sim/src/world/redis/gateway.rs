@@ -15,11 +15,13 @@ use raft_core::{Raft, Term};
 use raft_node::Failure;
 use raft_node::testing::guards::Circumstance;
 use redis_engine::{
-    Cause, ClientEvent, ClientId, Clock, Closures, Dispatch, Event, Executor, Reason, Request, Round, Settings, Setup,
+    Cause, ClientEvent, ClientId, Clock, Closures, Contact, Dispatch, Event, Executor, Reason, Request, Round,
+    Settings, Setup,
 };
 use redis_state::{Entry, Progress};
 use tokio::sync::oneshot::{self, error::TryRecvError};
 
+use super::interruptions::Exposure;
 use super::{Downward, Redis, RedisEvent};
 use crate::checkers::false_alarms::guard_of_closure;
 use crate::coverage::Count;
@@ -60,6 +62,7 @@ pub(super) struct Gateway {
     /// What the gateway believes about that, and when it learns the truth.
     believed: Option<Term>,
     learns_at: Time,
+    contact: Contact,
     /// The term for which it has proposed an epoch, until that has ended.
     begun_in: Option<Term>,
     begins_at: Time,
@@ -83,6 +86,7 @@ struct Asked {
 
 struct Epoch {
     executor: Executor,
+    began_at: Time,
     /// With the time at which the last delivery arrives, so that they stay in order.
     connections: BTreeMap<ClientId, Time>,
     /// Whether a connection that has lost its executor has arrived.
@@ -92,7 +96,13 @@ struct Epoch {
 }
 
 impl Epoch {
-    fn check_closures(&self, world: &mut World, node: usize, closures: BTreeMap<Reason, Closures>) {
+    fn check_closures(
+        &self,
+        world: &mut World,
+        node: usize,
+        closures: BTreeMap<Reason, Closures>,
+        failover: Option<Circumstance>,
+    ) {
         for (reason, closures) in closures {
             world.coverage.add(Count::RedisNotResumed, closures.count);
             world.trace.line(world.now, || format!("an executor closes a connection: {}", reason.text));
@@ -101,7 +111,7 @@ impl Epoch {
             if reason.cause == Cause::Abandoned {
                 continue;
             }
-            let failover = self.has_resumed.then_some(Circumstance::Failover);
+            let failover = failover.filter(|_| self.has_resumed);
             world.judge_guard_with(node, guard_of_closure(reason.cause), &reason.text, failover);
         }
     }
@@ -165,6 +175,9 @@ impl Redis {
         gateway.process = process.number;
         let replica = process.server.replica();
         gateway.is_out_of_space = replica.is_out_of_space() && !replica.is_transferring();
+        let known_term = replica.leader().and(replica.raft()).map(|raft| raft.term().0);
+        gateway.contact.note_leader(Duration::from_nanos(world.now), known_term);
+
         let has_level = replica.machine().feature_level() >= redis_state::FEATURE_LEVEL;
         let leads = replica.raft().map(Raft::term).filter(|_| has_level && replica.leader() == Some(replica.id()));
         if std::mem::replace(&mut gateway.leads, leads) != leads {
@@ -184,6 +197,17 @@ impl Redis {
         if !gateway.answers.is_empty() {
             gateway.plan_turn(world, node, world.now);
         }
+    }
+
+    /// The end of the last absence of a server, which is about to reach the latest executor.
+    pub(super) fn absent_until(&mut self, world: &World, node: usize) -> Option<Duration> {
+        let serves_since = self.gateways.values().filter_map(Gateway::open_epoch).map(|epoch| epoch.began_at).max()?;
+        let max_election_timeout = 2 * Duration::from_millis(world.scenario.settings.election_timeout_ms);
+        let woke_at = Duration::from_nanos(world.node(node).paused_until);
+
+        let contact = &mut self.gateways.get_mut(&node)?.contact;
+        contact.note_executor(Duration::from_nanos(serves_since), max_election_timeout);
+        contact.absent_until(Some(woke_at))
     }
 
     pub(super) fn reach_executor(&mut self, world: &mut World, node: usize, connection: ClientId, what: ClientEvent) {
@@ -220,7 +244,7 @@ impl Redis {
     /// Returns `false` if the epoch is over, or could not begin.
     fn advance(&mut self, world: &mut World, node: usize, gateway: &mut Gateway) -> bool {
         let alarm_per_mille = if gateway.begun_in.is_none() { 50 } else { 2 };
-        if self.random.chance(alarm_per_mille) {
+        if self.plan.has_faults && self.random.chance(alarm_per_mille) {
             gateway.false_alarm_until = world.now + self.random.below(2 * SECONDS);
         }
         let is_disk_full = gateway.is_disk_full(world);
@@ -271,7 +295,11 @@ impl Redis {
         let Round { requests, dispatches, closures, .. } = epoch.executor.work();
         world.coverage.add(Count::RedisDrained, if is_deposed { dispatches.len() as u64 } else { 0 });
         self.dispatch(world, epoch, dispatches);
-        epoch.check_closures(world, node, closures);
+        if !closures.is_empty() {
+            // Each client checks what it had at stake.
+            let failover = self.failover(world, Exposure::Something);
+            epoch.check_closures(world, node, closures, failover);
+        }
 
         let resumes = epoch.executor.is_ready_to_hand_over();
         if resumes {
@@ -327,7 +355,14 @@ impl Redis {
         executor.step(Event::ElectionTimeout(Duration::from_nanos(self.random.pick(&[150 * MILLIS, 30 * SECONDS]))));
         let server = &mut world.node_mut(node).process.as_mut()?.server;
         let lease = self.plan.has_lease_reads.then(|| server.with_service(|service, _| service.share_redis_lease()));
-        Some(Epoch { executor, connections: BTreeMap::new(), has_resumed: false, drains_until: None, lease })
+        Some(Epoch {
+            executor,
+            began_at: world.now,
+            connections: BTreeMap::new(),
+            has_resumed: false,
+            drains_until: None,
+            lease,
+        })
     }
 
     /// Hands a request to the server, unless it is lost. Returns `false` if the epoch ends here.
@@ -348,7 +383,7 @@ impl Redis {
         {
             world.trace.line(world.now, || format!("n{} proposes {decoded}", node + 1));
             world.coverage.add(Count::RedisPartForwarded, gateway.leads.is_none().into());
-            is_torn = !part.is_first && !world.is_healed && self.random.chance(600);
+            is_torn = self.plan.has_faults && !part.is_first && !world.is_healed && self.random.chance(600);
             if let Some((_, late)) = self.late_parts.remove(&part.number).filter(|(epoch, _)| *epoch < part.epoch) {
                 drop(gateway.ask(world, node, Some(late)));
             }

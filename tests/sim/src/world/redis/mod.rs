@@ -6,6 +6,7 @@
 //! | `clients` | connections, and the bytes on them |
 //! | `sessions` | how a connection moves from one executor to the next |
 //! | `leaving` | what becomes of the commands of a client that has timed out |
+//! | `interruptions` | what excuses the end of a connection |
 //! | `pushes` | the clients that subscribe and that cache |
 //! | `commands` | what clients send, and what the checkers learn from the replies |
 //! | `crowd` | the clients of a run under load |
@@ -18,6 +19,7 @@ mod clients;
 mod commands;
 mod crowd;
 mod gateway;
+mod interruptions;
 mod leaving;
 mod probes;
 mod pushes;

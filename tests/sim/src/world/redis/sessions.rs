@@ -1,4 +1,5 @@
-//! The node that has a client's socket. Here each client has its own, which outlives all executors.
+//! The node that has a client's socket. Here each client has its own, which outlives all executors. It shares only the pauses of one
+//! server, and what that knows about the leader.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -15,6 +16,8 @@ use crate::world::World;
 pub(super) struct Way {
     /// Another one for each executor.
     pub(super) id: ClientId,
+    /// The server whose pauses its node shares, until it reaches the next executor.
+    pub(super) home: usize,
     /// `None` while it has no executor.
     pub(super) node: Option<usize>,
     /// `None` behind a follower of an earlier release.
@@ -59,6 +62,7 @@ impl Redis {
 
         let mut way = Way {
             id: ClientId::default(),
+            home: 0,
             node: None,
             session,
             presence: Presence::default(),
@@ -81,6 +85,8 @@ impl Redis {
         self.last_connection += 1;
         way.id = ClientId(self.last_connection);
         way.node = Some(**node);
+        // Half of the sockets are at the leader, as Sentinel advises.
+        way.home = if way.id.0.is_multiple_of(2) { **node } else { way.id.0 as usize / 2 % world.scenario.nodes };
         way.settled = gateway.accept(way.id, is_resumed);
         way.received_bytes = 0;
         way.arrives_at = 0;
