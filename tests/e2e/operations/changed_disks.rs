@@ -210,14 +210,16 @@ fn a_cluster_whose_volumes_are_restored_becomes_whole_and_reports_what_it_gave_u
     }
 
     // The snapshot of node 1 is the last, and may have a later term.
-    done(&cluster.ctl(), "leader transfer");
+    until(|| cluster.ctl().run(&["leader", "transfer"]), |answer| answer.code == 0);
     for _ in 0..10 {
         done(&cluster.ctl_of(1), "set order written-today");
     }
     cluster.common_hash();
     assert!(cluster.node(1).terminate().success());
 
-    cluster.kill_all();
+    for (id, _) in &images {
+        cluster.node(*id).kill();
+    }
     for (id, image) in images {
         fs::remove_dir_all(cluster.node(id).data()).unwrap();
         fs::rename(image, cluster.node(id).data()).unwrap();
