@@ -258,11 +258,23 @@ pub(crate) fn copy_cluster(world: &mut World) {
 
     let copies = Vec::from_iter(originals.iter().map(|original| add_copy(world, *original, &originals)));
     let longest_delay = world.random.pick(&[SECONDS, 15 * SECONDS]);
+
+    // The copy of this one has only the other copies to go by.
+    if longest_delay == SECONDS {
+        let absent = world.random.pick(&originals);
+        restart(world, absent, 8 * SECONDS);
+    }
     for &copy in &copies {
         let at = world.now + world.random.below(longest_delay);
         world.plan_start(copy, at);
     }
-    pass(world, longest_delay + 7 * SECONDS);
+    pass(world, longest_delay + 9 * SECONDS);
+    converge(world);
+
+    let unaware = copies.len() as u64 - count_with(world, Trouble::ClusterCopied);
+    if unaware > 0 {
+        world.require_property("A copied cluster stays out", Err(format!("{unaware} copies have raised no alarm")));
+    }
 
     // A copy could take the place of an original that is down.
     let mut acknowledged = Vec::new();

@@ -139,7 +139,7 @@ fn a_later_term_does_not_stop_the_majority() {
 /// After images of a stopped cluster, both histories begin with the same term, so all their positions match.
 #[test]
 fn two_leaders_of_one_term_are_noticed() {
-    for later_writes in [0, 5, 20, 40] {
+    for (later_writes, has_later_leader) in [(0, false), (5, false), (20, false), (40, false), (20, true), (40, true)] {
         let mut cluster = Cluster::formed(3, 1);
         cluster.ids().into_iter().for_each(|id| kill(&mut cluster, id));
         let images = [n(2), n(3)].map(|id| cluster.server(id).disk.copy());
@@ -157,6 +157,14 @@ fn two_leaders_of_one_term_are_noticed() {
         assert_eq!(cluster.replica(n(2)).status().term, term);
 
         cluster.write(later_writes);
+
+        // This one begins at the end of its log, so it would send nothing that both have.
+        if has_later_leader {
+            let leader = cluster.leader();
+            kill(&mut cluster, leader);
+            start(&mut cluster, leader);
+            pass(&mut cluster, 3);
+        }
         check_rejoins(&mut cluster, n(1));
     }
 }
