@@ -151,7 +151,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: "raftd-grow-17c4e43f"
+  name: "raftd-grow-8ff6dffd"
   labels: {"app.kubernetes.io/instance":"raftd","app.kubernetes.io/managed-by":"Helm","app.kubernetes.io/name":"raftd"}
 spec:
   template:
