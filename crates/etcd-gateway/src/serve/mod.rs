@@ -84,9 +84,9 @@ impl Call {
         Ok(client)
     }
 
-    /// The same for a read. That first revision takes a leader, so a local read does without it if there is none.
+    /// The same for a read. That first revision takes a leader, so a local read does without it if the node has lost that.
     async fn reader(&self, consistency: Consistency) -> Result<Client, Status> {
-        if consistency == Consistency::Local && !self.view.has_leader {
+        if consistency == Consistency::Local && self.view.is_cut_off() {
             self.plain_client()
         } else {
             self.client().await

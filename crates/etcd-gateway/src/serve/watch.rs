@@ -158,19 +158,19 @@ impl WatchCall {
             self.next_id = id + 1;
         }
 
-        watch.request.from = self.first_revision(watch.request.from).await;
+        if watch.start() == Revision(0) {
+            watch.request.from = self.own_next_revision().await;
+        }
         self.start(ActiveWatch { id, watch, previewed_bytes: 0 });
         Ok(())
     }
 
-    /// Where a watch begins at the node. Only a leader can say what the present is, so without one it begins at the node's own
-    /// next revision at the latest, as in etcd.
-    async fn first_revision(&self, wanted: Option<Revision>) -> Option<Revision> {
+    /// Where a watch without a start begins at a node that has lost its leader, as in etcd. A watch with a later start must not
+    /// begin there, because a compaction of revisions that it does not want would cancel it.
+    async fn own_next_revision(&self) -> Option<Revision> {
         // A store is empty while a snapshot replaces it.
         let has_own_present = |view: &NodeView| view.is_cut_off() && view.revision > Revision(0);
-        let own_next = self.call.node.view().await.ok().filter(has_own_present).map(|view| view.revision.next());
-
-        wanted.into_iter().chain(own_next).min()
+        self.call.node.view().await.ok().filter(has_own_present).map(|view| view.revision.next())
     }
 
     fn start(&mut self, entry: ActiveWatch) {
@@ -303,7 +303,8 @@ impl WatchCall {
         match error.kind() {
             ErrorKind::Timeout | ErrorKind::NoLeader if was_starting => {
                 self.call.pause_after(interruption(&error)).await?;
-                let from = self.first_revision(from).await;
+                let has_start = self.watches.get(&native).is_some_and(|entry| entry.watch.start() > Revision(0));
+                let from = if has_start || from.is_some() { from } else { self.own_next_revision().await };
                 self.restart(native, from);
                 return Ok(());
             }

@@ -129,6 +129,11 @@ async fn a_member_that_has_lost_its_leader_serves_what_it_knows_even_if_that_is_
 
     let found: LeaseLeasesResponse = client.call(Method::LeaseLeases, &Empty {}).await.unwrap();
     assert_eq!(found.leases, [LeaseId { id: 7 }]);
+
+    // After a restart its store is empty, and the hash of that would look like a loss of data.
+    cluster.node(1).kill();
+    cluster.node(1).start();
+    assert_ne!(post(&cluster.address(1), "/v3/maintenance/hashkv", &[], "{}").unwrap().0, 200);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]

@@ -87,10 +87,8 @@ async fn a_node_without_a_leader_ends_only_the_streams_that_need_one() {
     let mut from_now = Watcher::open(&patient, [of_key("k")]).await;
     let later = WatchCreateRequest { start_revision: revision + 2, ..of_key("k") };
     let mut from_later = Watcher::open(&patient, [later]).await;
-    for watcher in [&mut from_now, &mut from_later] {
-        let response = watcher.next().await;
-        assert_eq!((response.created, response.header.unwrap().revision), (true, revision));
-    }
+    let response = from_now.next().await;
+    assert_eq!((response.created, response.header.unwrap().revision), (true, revision));
     let local = RangeRequest { serializable: true, ..all_keys() };
     assert_eq!(
         impatient.call::<RangeResponse>(Method::Range, &local).await.unwrap_err().message,
@@ -101,6 +99,7 @@ async fn a_node_without_a_leader_ends_only_the_streams_that_need_one() {
     assert_eq!(health.status, serving_status::SERVING, "as in etcd, it is a liveness probe");
 
     cluster.start_all();
+    assert!(from_later.next().await.created);
     let revision = put(&patient, "k", "again").await;
     for watcher in [&mut waiting, &mut from_past, &mut from_now] {
         assert_eq!(watcher.events_until(revision).await.len(), 1);
