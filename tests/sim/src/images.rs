@@ -150,7 +150,6 @@ pub(crate) fn restore_volumes(world: &mut World) {
         world.checkers.alarms.note_everywhere(Circumstance::CompactedHistories);
     }
 
-    let folders = count_folders(world);
     let longest_delay = world.random.pick(&[SECONDS / 10, 3 * SECONDS, 10 * SECONDS]);
     for (node, image) in images {
         let delay = world.random.below(longest_delay);
@@ -159,6 +158,7 @@ pub(crate) fn restore_volumes(world: &mut World) {
         world.node_mut(node).disk = image;
     }
 
+    let folders = count_folders(world);
     let all_run_at = world.now + longest_delay;
     let writes = world.random.index(4);
     while world.now < all_run_at {

@@ -152,7 +152,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     fn handle_raft_message(&mut self, from: PeerIdentity, message: Message) {
-        let contradiction = self.shared.raft().and_then(|raft| self.history.contradiction(raft, &message));
+        let contradiction = self.history.contradiction(&self.shared, &message);
         if let Some(position) = contradiction.filter(|_| self.shared.is_member(from)) {
             self.disk_promises.handle_fork(&mut self.shared, from.id, message.term, position);
         }

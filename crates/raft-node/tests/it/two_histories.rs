@@ -169,6 +169,38 @@ fn two_leaders_of_one_term_are_noticed() {
     }
 }
 
+/// No entry can be compared then. But the leader's read index is too low.
+#[test]
+fn a_shorter_history_of_the_same_term_is_noticed_behind_a_snapshot() {
+    let mut cluster = Cluster::stopped(3, 1);
+    cluster.config.snapshot_threshold_bytes = 1_000;
+    cluster.config.log_tail_bytes = 0;
+    cluster.start_all();
+    cluster.settle();
+    cluster.ids().into_iter().for_each(|id| kill(&mut cluster, id));
+    let images = [n(2), n(3)].map(|id| cluster.server(id).disk.copy());
+
+    cluster.start_all();
+    cluster.settle();
+    cluster.write(60);
+    pass(&mut cluster, 2);
+    let snapshot = cluster.replica(n(1)).raft().unwrap().snapshot().unwrap().last;
+
+    cluster.ids().into_iter().for_each(|id| kill(&mut cluster, id));
+    start_on(&mut cluster, n(2), &images[0]);
+    start_on(&mut cluster, n(3), &images[1]);
+    pass(&mut cluster, 3);
+    cluster.write(1);
+    let last = cluster.replica(n(2)).raft().unwrap().log().last_position();
+    assert!(last.term == snapshot.term && last.index < snapshot.index, "{last}, {snapshot}");
+
+    cluster.program.may_renounce = true;
+    start(&mut cluster, n(1));
+    assert!(cluster.run_until(|cluster| cluster.replica(n(1)).leader().is_some()));
+    cluster.read(n(1));
+    assert!(cluster.run_until(|cluster| !cluster.is_running(n(1))), "{}", cluster.logged(n(1)));
+}
+
 #[test]
 fn a_heartbeat_that_has_waited_through_a_pause_proves_no_majority() {
     let mut cluster = Cluster::formed(3, 1);

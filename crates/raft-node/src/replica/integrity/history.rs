@@ -20,6 +20,8 @@ use crate::replica::shared::Shared;
 pub(in crate::replica) struct History {
     /// This server has known its log to be committed up to here, perhaps before its start.
     committed: LogIndex,
+    /// The same before its start, so before any of its reads.
+    restored_commit: LogIndex,
     /// The term of the last entry at the start.
     restored_term: Term,
     /// The latest term of which a peer has seen this disk store entries; `None` before the first handshake.
@@ -36,9 +38,10 @@ impl History {
         let is_in_log = shared.raft().is_some_and(|raft| raft.log().position(recorded.index) == Some(recorded));
 
         let committed = if is_in_log { recorded.index } else { LogIndex(0) };
+        let restored_commit = committed.max(shared.raft().map(Raft::commit_index).unwrap_or_default());
         let restored_term = shared.raft().map(|raft| raft.log().last_position().term).unwrap_or_default();
 
-        Self { committed, restored_term, notices, ..Self::default() }
+        Self { committed, restored_commit, restored_term, notices, ..Self::default() }
     }
 
     /// A peer that remembers a term has run ever since, so it was not rolled back to an earlier one.
@@ -64,13 +67,15 @@ impl History {
         }
         self.answered_term = term;
 
-        let log = shared.raft()?.log();
+        let raft = shared.raft()?;
+        let log = raft.log();
         let (prev, agreed) = match result {
             AppendResult::Matched(index) => (log.position(index)?, log.position(index)?),
             AppendResult::Mismatch { prev, hint } => (prev, hint),
         };
 
-        let is_in_doubt = if agreed.term <= self.restored_term {
+        let is_from_failed_leader = agreed.term < term && raft.commit_index() <= self.restored_commit;
+        let is_in_doubt = if agreed.term <= self.restored_term || is_from_failed_leader {
             // This server brings entries that no peer has seen it store.
             self.remembered_term.is_some_and(|remembered| remembered < agreed.term)
         } else {
@@ -101,9 +106,11 @@ impl History {
     /// Returns a position at which a message shows that its sender leads with another history.
     pub(in crate::replica) fn contradiction(
         &self,
-        raft: &Raft,
+        shared: &Shared,
         Message { term, body }: &Message,
     ) -> Option<LogPosition> {
+        let raft = shared.raft()?;
+
         // A deposed leader may lack committed entries.
         if *term < raft.term() {
             return None;
@@ -119,9 +126,12 @@ impl History {
             check(*prev).or_else(|| overlapping.find_map(check_entry))
         } else if let Body::InstallSnapshot { last, .. } = body {
             check(*last)
-        } else if let Body::ReadIndexReply { index, .. } = body {
-            // A read index is never below the leader's first entry.
-            check(LogPosition::new(*term, *index))
+        } else if let Body::ReadIndexReply { index, incarnation, .. } = body {
+            // A read index is never below the leader's first entry, nor below what was committed before the read (§6.4).
+            let position = LogPosition::new(*term, *index);
+            let is_too_low = *incarnation == shared.config.protocol.incarnation && *index < self.restored_commit;
+
+            check(position).or(is_too_low.then_some(position))
         } else {
             None
         }
