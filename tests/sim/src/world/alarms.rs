@@ -3,8 +3,8 @@
 use std::fmt::Display;
 use std::time::Duration;
 
-use kv_store::Refusal;
 use kv_store::api::{RequestErrorKind, ResponseBody};
+use kv_store::{Limit, Refusal};
 use raft_core::{Instant, NodeId};
 use raft_net::{Frame, FrameKind, HandshakeRefusal};
 use raft_node::testing::guards::{Circumstance, Guard};
@@ -105,7 +105,13 @@ impl World {
         let injected = self.checkers.slowdowns.within(&wait) + self.longest_exchange();
         let held_up = Duration::from_nanos(injected).min(waited);
 
-        let sign = format_args!("{kind:?} after {waited:?} of {timeout:?}, of which faults explain {held_up:?}");
-        self.judge_guard_with(node, guard, &sign, Circumstance::of_failed_write(held_up, timeout));
+        // One result with large values fills a session until its client has it, and the client library then retries.
+        let body = &response.body;
+        let is_session_full =
+            matches!(body, Ok(ResponseBody::Written(Err(Refusal::Overloaded { what: Limit::KeptReplies }))));
+        let overload = (is_session_full && self.scenario.settings.has_large_values).then_some(Circumstance::Overload);
+
+        let sign = format_args!("{body:?} after {waited:?} of {timeout:?}, of which faults explain {held_up:?}");
+        self.judge_guard_with(node, guard, &sign, overload.or(Circumstance::of_failed_write(held_up, timeout)));
     }
 }
