@@ -4,6 +4,7 @@ use std::path::Path;
 
 use raft_core::{Payload, Write, WriteNumber};
 use raft_storage::{FsDisk, Options, Storage, read_log};
+use raftd_tests::patience::until;
 use raftd_tests::redis::insist;
 use raftd_tests::{Cluster, Redis};
 use serde_json::{Value, json};
@@ -37,9 +38,11 @@ fn status_top_and_du_show_the_data_on_a_node_that_serves_no_redis_clients() {
     let ctl = cluster.ctl();
     ctl.run(&["set", "native", "1"]).done();
 
-    let status = &ctl.run(&["status"]).done()["redis"]["1"];
+    // The new leader begins an epoch, which may move the position between the two commands.
+    let in_status = || ctl.run(&["status"]).done()["redis"]["1"].clone();
+    let in_top = || ctl.run(&["top", "--interval", "500ms"]).done()["nodes"][0]["redis"].clone();
+    let (status, _) = until(|| (in_status(), in_top()), |(status, top)| status == top);
     assert_eq!(status["keys"], 4);
-    assert_eq!(&ctl.run(&["top", "--interval", "500ms"]).done()["nodes"][0]["redis"], status);
 
     let usage = ctl.run(&["du"]).done();
     assert_eq!([&usage["keys"], &usage["redis"]["keys"]], [1, 4]);
