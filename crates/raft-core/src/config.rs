@@ -103,8 +103,10 @@ impl Config {
     }
 }
 
-/// What a server restores from its disk when it starts.
+/// What a server restores from its disk when it starts. [`Restored::replay`] and [`Restored::add_snapshot`] build it from
+/// the stored writes and the latest snapshot.
 #[derive(Clone, Debug, Default)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Restored {
     /// Term, vote and minimum recovery point.
     pub hard_state: HardState,

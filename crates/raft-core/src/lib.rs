@@ -31,6 +31,7 @@
 //!   With [`Raft::note_chunk_sent`] a snapshot travels at the speed of the link, instead of one chunk per round trip.
 //! - Step with `Tick` when [`Raft::next_wakeup`] is reached.
 //! - Step with `Message`, `Propose` and `Read` as they arrive.
+//! - After a restart, [`Restored::replay`] the stored writes. The crate `mini-raftd` is a whole driver.
 //!
 //! # The dissertation and the code
 //!
@@ -76,6 +77,7 @@ mod message;
 mod quorum;
 mod random;
 mod reason;
+mod replay;
 mod tally;
 mod types;
 mod write;

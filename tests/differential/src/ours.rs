@@ -5,9 +5,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::{
-    Body, Config, Configuration, DiskId, Effect, Entry as OurEntry, HardState, Incarnation, Input, Instant, LogIndex,
-    Member, Message, NodeId, Payload, Poll, ProposalId, Raft, ReadId, ReadRound, Refusal, Restored, RoleName,
-    VoteDecision, Write,
+    Body, Config, Configuration, DiskId, Effect, Entry as OurEntry, Incarnation, Input, Instant, LogIndex, Member,
+    Message, NodeId, Payload, Poll, ProposalId, Raft, ReadId, ReadRound, Refusal, Restored, RoleName, VoteDecision,
 };
 
 use crate::MOST_DELIVERIES;
@@ -21,8 +20,7 @@ const SILENCE: Duration = Duration::from_secs(1);
 struct Server {
     raft: Raft,
     config: Config,
-    hard_state: HardState,
-    entries: Vec<OurEntry>,
+    disk: Restored,
 }
 
 /// A message on its way.
@@ -57,19 +55,9 @@ fn configuration(count: u64) -> Configuration {
 impl Server {
     fn new(id: u64, count: u64) -> Self {
         let config = Config::new(node_id(id), DiskId(u128::from(id)), Incarnation(1), id);
-        let restored = Restored { initial: configuration(count), ..Restored::default() };
-        let raft = Raft::new(config.clone(), restored, Instant(0)).expect("the settings are valid");
-        Self { raft, config, hard_state: HardState::default(), entries: Vec::new() }
-    }
-
-    fn store(&mut self, write: &Write) {
-        if let Some(hard_state) = write.hard_state {
-            self.hard_state = hard_state;
-        }
-        if let Some(from) = write.truncate_from {
-            self.entries.retain(|entry| entry.position.index < from);
-        }
-        self.entries.extend_from_slice(&write.entries);
+        let disk = Restored { initial: configuration(count), ..Restored::default() };
+        let raft = Raft::new(config.clone(), disk.clone(), Instant(0)).expect("the settings are valid");
+        Self { raft, config, disk }
     }
 }
 
@@ -154,11 +142,10 @@ impl Ours {
     }
 
     pub(crate) fn restart(&mut self, id: u64) {
-        let (now, initial) = (self.now, configuration(self.servers.len() as u64));
+        let now = self.now;
         let server = self.server_mut(id);
         server.config.incarnation.0 += 1;
-        let restored =
-            Restored { initial, hard_state: server.hard_state, entries: server.entries.clone(), ..Restored::default() };
+        let restored = server.disk.clone();
         server.raft = Raft::new(server.config.clone(), restored, now).expect("a disk holds what was written to it");
         self.heard.retain(|(_, other), _| *other != id);
     }
@@ -207,7 +194,7 @@ impl Ours {
             for effect in effects {
                 match effect {
                     Effect::Write(write) => {
-                        self.server_mut(id).store(&write);
+                        self.server_mut(id).disk.replay(write.clone());
                         next = Some(Input::Persisted(write.number));
                     }
                     Effect::Send { to, message } => {

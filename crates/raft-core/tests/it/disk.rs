@@ -122,7 +122,24 @@ impl Disk {
         last
     }
 
+    /// Also checks the library's own replay against the rules of this disk.
     fn apply(&mut self, write: Write) {
+        let mut replayed = Restored {
+            hard_state: self.hard_state,
+            base: self.base,
+            entries: self.entries.clone(),
+            ..Restored::default()
+        };
+        replayed.replay(write.clone());
+
+        self.apply_by_hand(write);
+        assert_eq!(
+            (replayed.hard_state, replayed.base, &replayed.entries),
+            (self.hard_state, self.base, &self.entries)
+        );
+    }
+
+    fn apply_by_hand(&mut self, write: Write) {
         if let Some(hard_state) = write.hard_state {
             self.hard_state = hard_state;
         }

@@ -23,6 +23,7 @@ mod paper;
 mod partitions;
 mod protocol_page;
 mod random;
+mod replay;
 mod safety;
 mod script;
 mod script_words;

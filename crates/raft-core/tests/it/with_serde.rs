@@ -1,6 +1,6 @@
 //! The feature `serde`. Users store what it writes, so its names and their order are a format.
 
-use raft_core::{Configuration, Message, NodeId, Snapshot, Write};
+use raft_core::{Configuration, Message, NodeId, Restored, Snapshot, Write};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -29,6 +29,9 @@ fn what_a_driver_sends_and_stores_keeps_its_format() {
     ));
     assert_survives::<Write>(&format!(
         r#"{{"number":1,"hard_state":{hard_state},"restart_after":{at},"truncate_from":4,"entries":[{entries}]}}"#
+    ));
+    assert_survives::<Restored>(&format!(
+        r#"{{"hard_state":{hard_state},"initial":{MEMBERS},"snapshot":null,"base":{at},"entries":[{entries}],"rest":null}}"#
     ));
     assert_survives::<Configuration>(&serde_json::to_string(&Configuration::default()).unwrap());
 }
