@@ -50,7 +50,7 @@ impl Default for KvStore {
 }
 
 impl KvStore {
-    /// An empty store. All nodes of a cluster must give the same limits.
+    /// An empty store at [feature level](crate#feature-levels) 0. All nodes of a cluster must give the same limits.
     pub fn new(limits: Limits) -> Self {
         Self {
             store: Store::default(),
@@ -71,7 +71,7 @@ impl KvStore {
     }
 
     /// From the next entry on this feature level holds (rule 14, [the levels](crate#feature-levels)). It never falls. Snapshots do
-    /// not contain it: set it again after restoring one.
+    /// not contain it: [`Self::restore`] keeps the present one, and a [`crate::RestoringStore`] needs it again.
     pub fn raise_feature_level(&mut self, level: u32) {
         self.feature_level = self.feature_level.max(level);
         if self.feature_level > 0 {

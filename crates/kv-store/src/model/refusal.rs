@@ -46,8 +46,8 @@ pub enum Refusal {
     /// An empty key.
     #[error("the key is empty")]
     EmptyKey,
-    /// Bytes that are no command of a version this server knows.
-    #[error("unknown command; upgrade the servers before the clients")]
+    /// Bytes that are no command of a version this server knows, or a command above the store's feature level.
+    #[error("unknown command at the store's feature level; upgrade the servers before the clients, or raise the level")]
     Unreadable,
     /// A list of a transaction over [`crate::MAX_TRANSACTION_OPERATIONS`].
     #[error("{operations} operations or comparisons in one list, the limit is {MAX_TRANSACTION_OPERATIONS}")]

@@ -155,6 +155,22 @@ struct OpenKey {
     versions_left: u64,
 }
 
+impl KvStore {
+    /// Replaces the state by that of a whole snapshot. The store keeps its limits and its feature level.
+    ///
+    /// # Errors
+    /// Whatever the bytes, a [`SnapshotError`] and never a panic. The store is then unchanged.
+    pub fn restore(&mut self, snapshot: &[u8]) -> Result<(), SnapshotError> {
+        let mut restoring = RestoringStore::new(*self.limits());
+        restoring.push(snapshot)?;
+
+        let mut restored = restoring.finish()?;
+        restored.raise_feature_level(self.feature_level());
+        *self = restored;
+        Ok(())
+    }
+}
+
 impl RestoringStore {
     /// Expects a snapshot taken under these limits.
     pub fn new(limits: Limits) -> Self {
@@ -203,7 +219,7 @@ impl RestoringStore {
         taken.inspect_err(|error| self.stage = Stage::Failed(error.clone()))
     }
 
-    /// The store, equal to the one the snapshot was taken of.
+    /// The store that the snapshot was taken of, but at feature level 0: call [`KvStore::raise_feature_level`] next.
     ///
     /// # Errors
     /// [`SnapshotError::Incomplete`] if there must be more; or the error of [`Self::push`].

@@ -100,6 +100,23 @@ impl Piece {
 }
 
 impl KvStore {
+    /// Returns a whole snapshot of the present state, for [`Self::restore`]. It takes time in proportion to the store;
+    /// [`Self::begin_snapshot`] gives the same bytes in pieces.
+    ///
+    /// # Panics
+    /// Between two slices of an entry.
+    pub fn snapshot(&self) -> Bytes {
+        const PIECE_BYTES: usize = 1 << 20;
+
+        let mut cursor = self.begin_snapshot();
+        let mut whole = Vec::new();
+        while let Some(piece) = self.snapshot_chunk(&mut cursor, PIECE_BYTES) {
+            whole.extend_from_slice(&piece);
+        }
+
+        whole.into()
+    }
+
     /// Begins a snapshot of the present state (rule 9), whatever is applied afterwards. Sessions, times and hashes are
     /// captured now, in time in proportion to the session table, which is bounded; the keys follow in pieces.
     ///

@@ -208,3 +208,24 @@ fn failed_restoration_stays_failed() {
     assert_eq!(restoring.push(&snapshot(&KvStore::default())), Err(error.clone()));
     assert_eq!(restoring.finish(), Err(error));
 }
+
+#[test]
+fn restoring_a_whole_snapshot_keeps_the_level_and_the_limits() {
+    let limits = Limits { sessions: 5, ..Limits::default() };
+    let mut original = Shop::with(limits);
+    original.store.raise_feature_level(kv_store::FEATURE_LEVEL);
+    original.apply(set("a", "1")).unwrap();
+
+    let mut copy = Shop::with(limits);
+    copy.store.raise_feature_level(kv_store::FEATURE_LEVEL);
+    copy.apply(set("replaced", "2")).unwrap();
+    let before = copy.store.clone();
+
+    let whole = original.store.snapshot();
+    assert_eq!(whole, pieces(&original.store, 1).concat());
+    assert!(matches!(copy.store.restore(&whole[..whole.len() - 1]), Err(SnapshotError::Incomplete { .. })));
+    assert_eq!(copy.store, before);
+
+    copy.store.restore(&whole).unwrap();
+    assert_eq!(copy.store, original.store);
+}

@@ -51,8 +51,7 @@ pub(crate) fn envelope(session: SessionHeader, command: Command) -> Bytes {
 
 /// All bytes of a snapshot of the present store.
 pub(crate) fn snapshot(store: &KvStore) -> Vec<u8> {
-    let mut cursor = store.begin_snapshot();
-    std::iter::from_fn(|| store.snapshot_chunk(&mut cursor, 1 << 20)).flatten().collect()
+    store.snapshot().into()
 }
 
 /// The store restored from these pieces.
