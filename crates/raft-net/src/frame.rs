@@ -13,6 +13,7 @@
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use postcard::ser_flavors::Size;
 use serde::Serialize;
+use serde::de::DeserializeOwned;
 
 /// The size of the fixed part before the body.
 pub const PREFIX_BYTES: usize = 20;
@@ -123,6 +124,14 @@ impl Frame {
         let header = Vec::with_capacity(size.expect("counting cannot fail"));
         let header = postcard::to_extend(fields, header).expect("writing into memory that is there cannot fail");
         Self { kind, group: 0, header: header.into(), payload }
+    }
+
+    /// Decodes the fields that [`Frame::new`] has encoded. Trailing bytes are ignored.
+    ///
+    /// # Errors
+    /// If the header does not begin with a `T`.
+    pub fn fields<T: DeserializeOwned>(&self) -> Result<T, postcard::Error> {
+        postcard::from_bytes(&self.header)
     }
 
     /// Returns the frame's size on the wire.

@@ -18,6 +18,7 @@
 //!
 //! | question | where |
 //! |---|---|
+//! | how does a small server get all its networking at once? | `peer::Transport` |
 //! | what is on the wire, byte by byte? | `docs/internals/formats-wire.md`; fixtures in `tests/it/golden` |
 //! | which bytes are rejected, and with which error? | [`FrameError`], [`HandshakeError`], `peer::DecodeError` |
 //! | who may connect? | decided by the closure given to [`accept`], and by the check of a link |
@@ -100,7 +101,7 @@ pub use unix::{listen_privately, socket_path};
 #[doc(hidden)]
 pub use workers::Workers;
 
-/// Compiles and runs the README's example as a test.
-#[cfg(doctest)]
+/// Compiles and runs the README's examples as tests.
+#[cfg(all(doctest, feature = "peer"))]
 #[doc = include_str!("../README.md")]
 struct Readme;

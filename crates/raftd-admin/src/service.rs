@@ -188,7 +188,7 @@ impl<M: StateMachine> Service<M> for Admin {
         node: &mut Node<'_, M>,
         replies: &mut Replies,
     ) {
-        let request = postcard::from_bytes::<Request>(&frame.header).ok().filter(|_| frame.kind == FrameKind::Request);
+        let request = frame.fields::<Request>().ok().filter(|_| frame.kind == FrameKind::Request);
         let Some(request) = request else { return replies.closed.push((connection, "malformed request".to_owned())) };
 
         // A little early, so that the client still receives the reason of a timeout.

@@ -263,7 +263,7 @@ impl InFlight {
 
     /// Ends a watch that is too slow. Drops what comes for a watch that has ended.
     fn deliver_push(&self, frame: &Frame) -> Result<bool, postcard::Error> {
-        let push: Push = postcard::from_bytes(&frame.header)?;
+        let push: Push = frame.fields()?;
         if !self.lock().waiters.contains_key(&push.id) {
             return Ok(false);
         }

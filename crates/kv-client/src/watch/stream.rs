@@ -247,7 +247,7 @@ impl WatchStream {
     }
 
     fn read_push(&self, frame: &Frame) -> Result<Option<Relayed>, Error> {
-        let Push { id, body } = postcard::from_bytes(&frame.header).map_err(|error| unexpected(&error))?;
+        let Push { id, body } = frame.fields().map_err(|error| unexpected(&error))?;
         Ok(Some(Relayed::Message(match body {
             _ if !self.expected.contains_key(&id) => return Ok(None),
             PushBody::Progress { revision } => StreamMessage::Progress(WatchId(id), revision),

@@ -92,7 +92,7 @@ async fn exchange<S: AsyncRead + AsyncWrite + Unpin>(
     stream.write_all(&bytes).await?;
     stream.flush().await?;
     let mut buffer = BytesMut::new();
-    let answer = match read_frame(&mut stream, &mut buffer).await {
+    let answer = match read_frame(&mut stream, &mut buffer, MAX_HANDSHAKE_BYTES).await {
         Ok(answer) => answer,
         Err(error) => return Err(recognise(error, &buffer).into()),
     };
@@ -105,7 +105,7 @@ async fn exchange<S: AsyncRead + AsyncWrite + Unpin>(
             let announced = Announcement::read(rest);
             Ok((into_connection(stream, buffer, max_frame_bytes), welcome, announced))
         }
-        FrameKind::Refused => Err(match postcard::from_bytes(&answer.header) {
+        FrameKind::Refused => Err(match answer.fields() {
             Ok(refusal) => Failure::Refused(refusal),
             Err(_) => Failure::Failed(HandshakeError::UnknownRefusal),
         }),
@@ -191,7 +191,7 @@ async fn respond(
     decide: impl FnOnce(&Hello, &Announcement) -> Result<(Welcome, Announcement), HandshakeRefusal>,
 ) -> Result<(Hello, Announcement), AcceptError> {
     read_magic(stream, buffer).await?;
-    let frame = read_frame(stream, buffer).await?;
+    let frame = read_frame(stream, buffer, MAX_HANDSHAKE_BYTES).await?;
     if frame.kind != FrameKind::Hello {
         return Err(HandshakeError::UnexpectedKind(frame.kind).into());
     }
@@ -243,9 +243,13 @@ async fn read_magic(stream: &mut (impl AsyncRead + Unpin), buffer: &mut BytesMut
     }
 }
 
-async fn read_frame(stream: &mut (impl AsyncRead + Unpin), buffer: &mut BytesMut) -> Result<Frame, HandshakeError> {
+pub(crate) async fn read_frame(
+    stream: &mut (impl AsyncRead + Unpin),
+    buffer: &mut BytesMut,
+    limit_bytes: usize,
+) -> Result<Frame, HandshakeError> {
     loop {
-        if let Some(frame) = Frame::decode(buffer, MAX_HANDSHAKE_BYTES)? {
+        if let Some(frame) = Frame::decode(buffer, limit_bytes)? {
             return Ok(frame);
         }
         read_more(stream, buffer).await?;

@@ -9,6 +9,8 @@ mod pauses;
 mod queue;
 #[cfg(unix)]
 mod silence;
+#[cfg(unix)]
+mod transport;
 mod wire;
 
 #[allow(deprecated, reason = "it is for earlier programs")]
@@ -21,3 +23,5 @@ pub use link::{
     SHORTEST_SILENCE_LIMIT, WRITE_TIMEOUT, open_link, open_link_announcing, open_link_through, open_link_with,
 };
 pub use queue::{LinkSender, MAX_QUEUED_BYTES, MAX_QUEUED_FRAMES, Recipient, SendError};
+#[cfg(unix)]
+pub use transport::{Received, Transport, TransportError};

@@ -16,3 +16,5 @@ mod links;
 mod messages;
 mod rejected_dialer;
 mod support;
+#[cfg(feature = "peer")]
+mod transport;
