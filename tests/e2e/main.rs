@@ -6,6 +6,7 @@
 mod cli;
 mod cluster;
 mod kv;
+mod mini;
 mod operations;
 mod redis;
 mod security;

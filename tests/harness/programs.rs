@@ -52,6 +52,18 @@ pub fn xtask() -> &'static Path {
     })
 }
 
+/// The small database, in the profile of the tests.
+///
+/// # Panics
+/// If the build fails.
+pub fn mini_raftd() -> &'static Path {
+    static PROGRAM: OnceLock<PathBuf> = OnceLock::new();
+    PROGRAM.get_or_init(|| {
+        let [program] = build("--bin", ["mini-raftd"]);
+        program
+    })
+}
+
 /// An example of a crate, in the profile of the tests.
 ///
 /// # Panics

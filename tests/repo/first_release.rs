@@ -47,6 +47,8 @@ const IMPORTERS: &[&str] = &[
     "kv-client/src/watch/transport.rs",
     "raftctl/src/commands/txn.rs",
     "raftctl/src/commands/watch.rs",
+    // The small database serves only these.
+    "mini-raftd/src/",
     // Released items that have them in their signatures.
     "kv-client/src/lib.rs",
     "kv-client/src/compat.rs",

@@ -1,6 +1,7 @@
 //! The rules of the workspace (docs/internals/architecture.md): allowed dependencies, and banned constructs.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 
 use raftd_local::cargo::workspace_root;
 use raftd_tests::workspace::{Package, built_with, packages, sources};
@@ -23,6 +24,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("kv-store", &[]),
     ("raft-storage", &["raft-core"]),
     ("raft-net", &["raft-core"]),
+    ("mini-raftd", &["kv-store", "raft-core", "raft-net"]),
     ("raft-view", &[]),
     ("raft-node", &["raft-core", "raft-storage", "raft-net", "raft-view"]),
     ("raft-tls", &["raft-net"]),
@@ -224,12 +226,18 @@ fn no_test_is_skipped_by_a_mere_message() {
     }
 }
 
+/// The folders of all crates but `mini-raftd`, which is only a program. Its README has tests of its own.
+fn libraries() -> impl Iterator<Item = PathBuf> {
+    let folders = std::fs::read_dir(workspace_root().join("crates")).unwrap().map(|entry| entry.unwrap().path());
+    folders.filter(|folder| !folder.ends_with("mini-raftd"))
+}
+
 /// The crate itself compiles them, or `tests` if they need a crate that it may not depend on.
 #[test]
 fn the_examples_in_every_readme_are_compiled() {
     let root = workspace_root();
     let tests = std::fs::read_to_string(root.join("tests/harness/lib.rs")).unwrap();
-    for folder in std::fs::read_dir(root.join("crates")).unwrap().map(|entry| entry.unwrap().path()) {
+    for folder in libraries() {
         let library = std::fs::read_to_string(folder.join("src/lib.rs")).unwrap();
         let name = folder.file_name().unwrap().to_string_lossy();
         let is_tested = library.contains("#[doc = include_str!(\"../README.md\")]")
@@ -240,7 +248,7 @@ fn the_examples_in_every_readme_are_compiled() {
 
 #[test]
 fn the_documentation_of_every_crate_starts_with_an_example() {
-    for folder in std::fs::read_dir(workspace_root().join("crates")).unwrap().map(|entry| entry.unwrap().path()) {
+    for folder in libraries() {
         let library = std::fs::read_to_string(folder.join("src/lib.rs")).unwrap();
         let front_page = library.lines().take_while(|line| line.starts_with("//!"));
         assert!(front_page.take(12).any(|line| line.starts_with("//! ```")), "{} has no example", folder.display());

@@ -1,6 +1,6 @@
 //! Three servers with a transport and a store of your own: JSON over UDP, and a file of JSON lines. It needs the feature `serde`.
 //!
-//! A real driver also splits large messages, authenticates their senders, and restarts from its file with a higher incarnation.
+//! A real driver also splits large messages, authenticates their senders, and restarts from its file: see `mini-raftd`.
 
 #![allow(clippy::wildcard_enum_match_arm, reason = "what is not needed here: reads, snapshots, changes of members")]
 

@@ -27,3 +27,25 @@ fn the_core_builds_with_the_compiler_that_its_readme_names() {
         output_of(command.args(["check", "-p", "raft-core", "--target-dir"]).arg(build.path()));
     }
 }
+
+/// With the manifest of its README, and so with only the features that it names.
+#[test]
+fn a_copy_of_the_small_database_compiles_outside_the_workspace() {
+    let original = workspace_root().join("crates/mini-raftd");
+    let readme = std::fs::read_to_string(original.join("README.md")).unwrap();
+    let (_, rest) = readme.split_once("```toml\n").unwrap();
+    let (manifest, _) = rest.split_once("```").unwrap();
+
+    let outside = tempfile::tempdir().unwrap();
+    let copy = outside.path().join("my-database");
+    std::os::unix::fs::symlink(workspace_root(), outside.path().join("raftd")).unwrap();
+    std::fs::create_dir(&copy).unwrap();
+    std::fs::write(copy.join("Cargo.toml"), manifest).unwrap();
+    // With the workspace's versions, nothing must be downloaded.
+    output_of(
+        Command::new("cp").arg("-r").args([original.join("src"), workspace_root().join("Cargo.lock")]).arg(&copy),
+    );
+
+    let log = output_of(cargo().current_dir(&copy).args(["check", "--offline", "--target-dir", "target"]));
+    assert!(!log.contains("warning"), "{log}");
+}

@@ -49,6 +49,8 @@ pub(super) fn package(verify: bool) -> Result<()> {
     fs::create_dir_all(&copy).with_context(|| format!("cannot create {}", copy.display()))?;
     // Copies the licences, which are links in the workspace.
     succeed(Command::new("cp").arg("-rL").arg(workspace_root().join("crates")).arg(&copy))?;
+    // It is for reading and copying, and no package depends on it.
+    remove_folder(&copy.join("crates/mini-raftd"))?;
     fs::copy(workspace_root().join("Cargo.lock"), copy.join("Cargo.lock")).context("cannot copy Cargo.lock")?;
     rewrite(&workspace_root().join("Cargo.toml"), &copy.join("Cargo.toml"), rename_dependencies)?;
     for (name, registry_name) in NAMES {
