@@ -3,12 +3,14 @@
 //! | file | decides |
 //! |---|---|
 //! | `connection` | the limits of a connection, and when it ends |
+//! | `abandonment` | whether an HTTP/1 client has timed out |
 //! | `visit` | what its requests share |
 //! | `http2` | how requests and responses travel in HTTP/2 |
 //! | `guards`, `rejection_log` | which requests a foreign web page may have caused, and which of those are logged |
 //! | `probes` | the verdicts of `/livez`, `/readyz` and `/health` |
 //! | `request`, `response` | the bodies and the common headers |
 
+mod abandonment;
 mod connection;
 mod guards;
 mod http2;

@@ -4,6 +4,7 @@ mod basic_commands;
 mod etcd_api;
 mod history;
 mod http_api;
+mod http_timeouts;
 mod leases;
 mod local_reads;
 mod lock_command;

@@ -1,13 +1,11 @@
 //! Serves one connection, within limits.
 
-use std::convert::Infallible;
 use std::error::Error;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::FutureExt;
 use http_body_util::Either;
 use hyper::body::{Body, Incoming};
 use hyper::http::request::Parts;
@@ -22,6 +20,7 @@ use tokio::time::{sleep, sleep_until, timeout};
 use tokio_util::sync::CancellationToken;
 use tracing::debug;
 
+use super::abandonment;
 use super::http2::{self, BodyRoom, STREAM_WINDOW_BYTES};
 use super::request::RequestBody;
 use super::visit::{MAX_RESPONSES, Visit};
@@ -154,10 +153,23 @@ async fn serve_http1<S: Site, F: Future<Output = Response<S::Body>>>(
     end: impl Future<Output = ()>,
     drained: impl Future<Output = ()>,
 ) -> hyper::Result<()> {
+    let socket = &stream.socket().clone();
     let service = service_fn(|request: Request<Incoming>| {
         let (request, body) = request.into_parts();
-        respond(request, Either::Left(body)).map(Ok::<_, Infallible>)
+        let may_write = !request.method.is_safe();
+        let (body, timed_out) = abandonment::watch(body, || socket.has_peer_closed());
+        let response = respond(request, Either::Left(body));
+
+        // A write that still waits for its turn is withdrawn when its future is dropped.
+        async move {
+            tokio::select! {
+                biased;
+                response = response => Ok(response),
+                () = timed_out, if may_write => Err("the client has timed out"),
+            }
+        }
     });
+
     let connection = http1::Builder::new()
         .max_header_size(MAX_HEADER_BYTES as usize)
         .max_buf_size(MAX_HEADER_BYTES as usize)
