@@ -25,7 +25,8 @@ pub(crate) const LOADS_PERCENT: [u64; 4] = [50, 100, 200, 1_000];
 /// Those for each of raftd's protocols.
 pub(crate) const OVERLOADS_PERCENT: [u64; 2] = [200, 1_000];
 /// The `--protocol`s of the load generator in which raftd is measured, and their titles.
-pub(crate) const PROTOCOLS: [(&str, &str); 3] = [("native", "native"), ("etcd", "etcd API"), ("redis", "Redis")];
+pub(crate) const PROTOCOLS: [(&str, &str); 4] =
+    [("native", "native"), ("etcd", "etcd API"), ("redis", "Redis"), ("http", "HTTP/1.1")];
 /// Overload is steady once the first writes have passed their deadline.
 const UNTIL_STEADY: Duration = Duration::from_secs(8);
 const STEADY: Duration = Duration::from_secs(20);
@@ -116,7 +117,7 @@ impl Subject<'_> {
 enum Step {
     Capacity,
     Steady { load_percent: u64 },
-    Slowdown,
+    Slowdown { load_percent: u64, attempts: u64 },
     Mixed,
 }
 
@@ -140,7 +141,7 @@ impl Bench {
         for load_percent in LOADS_PERCENT {
             self.side_by_side(&mut subjects, Step::Steady { load_percent })?;
         }
-        self.side_by_side(&mut subjects, Step::Slowdown)?;
+        self.side_by_side(&mut subjects, Step::Slowdown { load_percent: 50, attempts: 1 })?;
 
         Ok(subjects.into_iter().flat_map(|subject| subject.points).collect())
     }
@@ -161,6 +162,8 @@ impl Bench {
         for load_percent in OVERLOADS_PERCENT {
             self.side_by_side(&mut subjects, Step::Steady { load_percent })?;
         }
+        // With all their attempts, these clients offer twice the capacity. So an overload can outlast its cause.
+        self.side_by_side(&mut subjects, Step::Slowdown { load_percent: 70, attempts: 3 })?;
         self.side_by_side(&mut subjects, Step::Mixed)?;
 
         Ok(subjects.into_iter().flat_map(|subject| subject.points).collect())
@@ -184,7 +187,9 @@ impl Bench {
         let (at, figures) = match step {
             Step::Capacity => (ONLY_STEP, trial.capacity()),
             Step::Steady { load_percent } => (load_percent, trial.steady(subject.capacity()?, load_percent)),
-            Step::Slowdown => (ONLY_STEP, trial.slowdown(subject.capacity()?)),
+            Step::Slowdown { load_percent, attempts } => {
+                (ONLY_STEP, trial.slowdown(subject.capacity()?, load_percent, attempts))
+            }
             Step::Mixed => (ONLY_STEP, trial.mixed()),
         };
         let figures = figures.with_context(|| title.clone())?;
@@ -261,10 +266,11 @@ impl<'a> Trial<'a> {
         Ok(figures)
     }
 
-    fn slowdown(&self, capacity: f64) -> Result<Figures> {
+    fn slowdown(&self, capacity: f64, load_percent: u64, attempts: u64) -> Result<Figures> {
         let warm_up = [(USUAL_SPEED, SLOWDOWN), (SLOWDOWN_SPEED, SLOWDOWN)];
-        let load = [self.bottleneck.value_argument()];
-        Ok(self.offer(&load, capacity / 2.0, &warm_up, AFTER_SLOWDOWN)?.of_a("slowdown"))
+        let per_second = capacity * load_percent as f64 / 100.0;
+        let load = [self.bottleneck.value_argument(), &format!("--attempts={attempts}")];
+        Ok(self.offer(&load, per_second, &warm_up, AFTER_SLOWDOWN)?.of_a("slowdown"))
     }
 
     /// It has no warm-up, since the greedy client's first burst must not hurt the others either.

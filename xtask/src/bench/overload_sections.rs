@@ -21,7 +21,9 @@ pub(crate) const OVERLOAD_METHOD: &str = "\
 
 pub(crate) const PROTOCOLS_METHOD: &str = "\
     Here raftd runs alone behind the narrow links of the [last section](#overload), with the same load in each of its protocols. A Redis client opens a\n\
-    connection for each write, and closes it when it gives up after 5 s. Its lease is a key with a TTL, which a script renews.\n\n\
+    connection for each write, and closes it when it gives up after 5 s. Its lease is a key with a TTL, which a script renews.\n\
+    An HTTP/1.1 client does the same, but gives up after 2 s, which the server cannot know. Its leases and its greedy neighbour use the native protocol.\n\n\
+    In the slowdown, the clients use 70 % of the capacity, and try each write up to three times, with pauses of a second.\n\
     In the mixed load, one greedy client keeps 2,000 writes of 12 KB in flight for 30 s. At the same node, 32 modest clients each write 128 bytes once\n\
     a second, and 32 more renew a lease of 10 s each.";
 
@@ -104,6 +106,12 @@ pub(crate) fn protocols(section: &Section) -> Block {
         rows.push(row("… expired leases", load, &["expired_leases"], Unit::WHOLE));
     }
     rows.extend([
+        row(
+            "20 to 30 s after a slowdown: successful attempts, %",
+            ONLY_STEP,
+            &["slowdown.last_succeeded_percent"],
+            Unit::WHOLE,
+        ),
         row("mixed load: successful writes of modest clients", ONLY_STEP, &["mixed.succeeded"], Unit::WHOLE),
         row("… failed ones", ONLY_STEP, &["mixed.refused", "mixed.unknown"], Unit::WHOLE),
         row("… expired leases", ONLY_STEP, &["mixed.expired_leases"], Unit::WHOLE),

@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use crate::closed_loop::{self, Data, Plan};
 use crate::etcd::Etcd;
 use crate::floor::Echoes;
+use crate::http::Http;
 use crate::moments::{self, Served};
 use crate::open_loop::{self, Offer};
 use crate::reconnect::Crowd;
@@ -45,6 +46,8 @@ enum Protocol {
     Redis,
     /// The same, with `WAITAOF 1 1` after writes: for Valkey with replicas
     RedisWaitaof,
+    /// raftd's own, but the writes of `offer` use HTTP/1.1 and give up after 2 s
+    Http,
 }
 
 #[derive(Subcommand)]
@@ -124,6 +127,7 @@ async fn run(Arguments { what, protocol, endpoints, servers }: Arguments) -> Res
         Protocol::Native => execute::<Raftd>(what, &endpoints, &servers).await,
         Protocol::Etcd => execute::<Etcd>(what, &endpoints, &servers).await,
         Protocol::Redis => execute::<Redis<false>>(what, &endpoints, &servers).await,
+        Protocol::Http => execute::<Http>(what, &endpoints, &servers).await,
         Protocol::RedisWaitaof => execute::<Redis<true>>(what, &endpoints, &servers).await,
     }
 }

@@ -14,12 +14,13 @@
 //! | [`writers`] | measures how long a change of leader stalls writes |
 //! | [`floor`] | measures the lower bound of a replicated durable write on this machine |
 //! | `training` | runs clusters under a mixed load, for the profile that guides the packaged build |
-//! | `raftd`, `etcd`, `redis` | implement [`Target`] for each protocol |
+//! | `raftd`, `etcd`, `redis`, `http` | implement [`Target`] for each protocol |
 
 mod closed_loop;
 mod command;
 mod etcd;
 pub mod floor;
+mod http;
 mod moments;
 mod open_loop;
 mod raftd;
@@ -112,7 +113,7 @@ pub trait Target: Clone + Send + Sync + 'static {
         async { bail!("this load needs --protocol redis") }
     }
 
-    /// Writes a key, and gives up after [`DEADLINE`].
+    /// Writes a key, and gives up after [`DEADLINE`] at the latest.
     fn put_with_deadline(&self, key: Bytes, value: Bytes) -> impl Future<Output = Outcome> + Send;
 
     /// Grants a lease, and returns its ID. For Redis that is a lock: a key that expires.

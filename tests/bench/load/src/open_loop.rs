@@ -23,8 +23,10 @@ const LEASE_TTL: Duration = Duration::from_secs(10);
 const PROMPT: Duration = Duration::from_secs(1);
 /// How long the cluster may take to answer a renewal after the load.
 const PATIENCE: Duration = Duration::from_secs(90);
-/// The greedy client's pause after a failed write, so that refusals do not make the CPU the bottleneck.
-const GREEDY_PAUSE: Duration = Duration::from_secs(1);
+/// A client's pause after a failed write, so that refusals do not make the CPU the bottleneck.
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+/// The end of the window, in which a cluster should have recovered.
+const LAST_PART: Duration = Duration::from_secs(10);
 
 /// The load to offer.
 #[derive(Clone, Copy, Debug, clap::Args)]
@@ -35,6 +37,9 @@ pub(crate) struct Offer {
     /// Clients, which take turns
     #[arg(long, default_value_t = 64, value_parser = clap::value_parser!(u64).range(1..))]
     connections: u64,
+    /// Attempts of a write; each counts as a write of its own
+    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..))]
+    attempts: u64,
     /// Further clients, which renew a lease each
     #[arg(long, default_value_t = 1)]
     leases: u64,
@@ -89,12 +94,17 @@ struct Summary {
     failing_until_ms: u128,
     /// Likewise, and within [`PROMPT`].
     slow_until_ms: u128,
+    /// Of the writes that were due in the [`LAST_PART`].
+    last_succeeded_percent: f64,
 }
 
 impl Summary {
     fn of(writes: &[Write], warm_up_ms: u64, window_ms: u64) -> Self {
         let window = Duration::from_millis(warm_up_ms)..Duration::from_millis(warm_up_ms + window_ms);
+        let last_part = window.end.saturating_sub(LAST_PART)..window.end;
         let mut summary = Self::default();
+        let mut last_due = 0;
+        let mut last_succeeded = 0;
 
         for write in writes {
             let latency = write.ended - write.due;
@@ -110,6 +120,11 @@ impl Summary {
                 }
             }
 
+            if last_part.contains(&write.due) {
+                last_due += 1;
+                last_succeeded += u64::from(outcome == Outcome::Applied);
+            }
+
             let due_ms = write.due.saturating_sub(window.start).as_millis();
             if outcome != Outcome::Applied {
                 summary.failing_until_ms = summary.failing_until_ms.max(due_ms);
@@ -121,6 +136,7 @@ impl Summary {
 
         let failed = summary.refused + summary.unknown;
         summary.unknown_percent = (failed > 0).then(|| per(100 * summary.unknown, failed));
+        summary.last_succeeded_percent = per(100 * last_succeeded, last_due);
         summary.ops_per_s = per(1_000 * summary.succeeded, window_ms);
         summary
     }
@@ -157,14 +173,10 @@ pub(crate) async fn run<T: Target>(endpoints: &[String], offer: Offer) -> Result
         longest_lag = longest_lag.max((begun + due).elapsed());
 
         let key = offer.data.key(u64::from(number) % offer.data.keys);
-        let value = value.clone();
-        writes.spawn(async move {
-            let outcome = client.put_with_deadline(key, value).await;
-            Write { due, ended: begun.elapsed(), outcome }
-        });
+        writes.spawn(attempt(client, key, value.clone(), offer.attempts, begun, due));
     }
 
-    let writes = writes.join_all().await;
+    let writes = writes.join_all().await.concat();
     drop(flood);
     let renewals = timeout(PATIENCE, renewals.join_all()).await.context("no renewal was answered after the load")?;
     Ok(Measured {
@@ -175,6 +187,31 @@ pub(crate) async fn run<T: Target>(endpoints: &[String], offer: Offer) -> Result
         longest_lag_ms: longest_lag.as_millis(),
         client_cpu_ms: own_cpu()? / 1_000,
     })
+}
+
+/// Sends a write until it succeeds, or has had its attempts.
+async fn attempt<T: Target>(
+    client: T,
+    key: Bytes,
+    value: Bytes,
+    attempts: u64,
+    begun: Instant,
+    mut due: Duration,
+) -> Vec<Write> {
+    let mut writes = Vec::new();
+    for number in 0..attempts {
+        if number > 0 {
+            sleep(RETRY_PAUSE).await;
+            due = begun.elapsed();
+        }
+
+        let outcome = client.put_with_deadline(key.clone(), value.clone()).await;
+        writes.push(Write { due, ended: begun.elapsed(), outcome });
+        if outcome == Outcome::Applied {
+            break;
+        }
+    }
+    writes
 }
 
 /// Returns clients that have written once, and so have their connections and sessions.
@@ -208,7 +245,7 @@ fn flood<T: Target>(greedy: &T, offer: Offer) -> JoinSet<()> {
         writers.spawn(async move {
             loop {
                 if greedy.put(key.clone(), value.clone()).await.is_err() {
-                    sleep(GREEDY_PAUSE).await;
+                    sleep(RETRY_PAUSE).await;
                 }
             }
         });
@@ -263,5 +300,6 @@ mod tests {
         let summary = summary_of(&[(11, 11, Applied), (12, 12, Refused), (14, 16, Applied), (17, 17, Applied)]);
         assert_eq!(summary.failing_until_ms, 2_000);
         assert_eq!(summary.slow_until_ms, 4_000);
+        assert!((summary.last_succeeded_percent - 75.0).abs() < 0.01);
     }
 }
