@@ -19,7 +19,7 @@ mod synced;
 mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::{Bound, RangeInclusive};
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -94,13 +94,13 @@ pub(crate) struct Watches {
     synced: SyncedWatches,
     /// The last revision that synced watches have received.
     synced_revision: Revision,
-    unsynced: BTreeSet<RequestId>,
+    /// Each with its place in the line. One that is served or becomes unsynced goes to the end, so that all take turns.
+    unsynced: BTreeMap<RequestId, u64>,
+    last_place: u64,
     /// The revision of the unsynced watch that is furthest behind, when they were last served.
     furthest_behind: Option<Revision>,
     /// Watches that have not reached this revision are cancelled at their next turn.
     given_up_before: Revision,
-    /// The unsynced watch that was served last, so that all take turns.
-    last_served: Option<RequestId>,
     /// Whether an unsynced watch may receive events at once.
     can_serve: bool,
     backlogs: Backlogs,
@@ -119,10 +119,10 @@ impl Watches {
             pending: BTreeMap::new(),
             synced: SyncedWatches::default(),
             synced_revision: Revision(0),
-            unsynced: BTreeSet::new(),
+            unsynced: BTreeMap::new(),
+            last_place: 0,
             furthest_behind: None,
             given_up_before: Revision(0),
-            last_served: None,
             can_serve: false,
             backlogs: Backlogs::new(max_unwritten_bytes),
             progress: BTreeSet::new(),
@@ -223,7 +223,7 @@ impl Watches {
         let (format, revision) = (filter.format, store.revision());
         self.ranges += usize::from(is_range(&filter));
         self.watches.insert(id, Watch { filter, cursor, is_active: true, progress_due });
-        self.unsynced.insert(id);
+        self.line_up(id);
         self.can_serve = true;
         self.progress.insert((progress_due, id));
         self.send(id, format.started(revision), replies);
@@ -237,7 +237,7 @@ impl Watches {
         self.progress.remove(&(watch.progress_due, id));
         match &watch.cursor {
             None => self.synced.remove(&watch.filter, id),
-            Some(_) => self.can_serve |= self.unsynced.remove(&id),
+            Some(_) => self.can_serve |= self.unsynced.remove(&id).is_some(),
         }
         self.backlogs.reserve(id, false);
         if let Some(message) = watch.filter.format.ended(reason) {
@@ -388,7 +388,7 @@ impl Watches {
         let Some(watch) = self.watches.get_mut(&id) else { return };
         watch.cursor = Some(Cursor::at(revision));
         self.synced.remove(&watch.filter, id);
-        self.unsynced.insert(id);
+        self.line_up(id);
         self.can_serve = true;
     }
 
@@ -405,22 +405,28 @@ impl Watches {
                 self.can_serve = true;
                 break;
             }
+            // A watch before it may have used up the room.
             if self.backlogs.has_room(id) {
-                self.last_served = Some(id);
+                self.line_up(id);
                 if let Err(error) = self.serve(id, store, &mut changes_left, replies) {
                     self.end(id, Some(error), replies);
                 }
             }
         }
-        let revisions = self.unsynced.iter().filter_map(|id| Some(self.watches.get(id)?.cursor.as_ref()?.revision));
+        let revisions = self.unsynced.keys().filter_map(|id| Some(self.watches.get(id)?.cursor.as_ref()?.revision));
         self.furthest_behind = revisions.filter(|revision| *revision >= self.given_up_before).min();
     }
 
-    /// All unsynced watches, beginning after the one that was served last.
+    fn line_up(&mut self, id: RequestId) {
+        self.last_place += 1;
+        self.unsynced.insert(id, self.last_place);
+    }
+
+    /// The unsynced watches whose connections have room, in the order of the line.
     fn unsynced_in_turn(&self) -> Vec<RequestId> {
-        let Some(last) = self.last_served else { return self.unsynced.iter().copied().collect() };
-        let after_last = self.unsynced.range((Bound::Excluded(last), Bound::Unbounded));
-        after_last.chain(self.unsynced.range(..=last)).copied().collect()
+        let mut line = Vec::from_iter(self.unsynced.iter().filter(|(id, _)| self.backlogs.has_room(**id)));
+        line.sort_unstable_by_key(|(_, place)| **place);
+        line.into_iter().map(|(id, _)| *id).collect()
     }
 
     fn serve(

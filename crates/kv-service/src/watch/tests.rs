@@ -151,6 +151,33 @@ fn gateways_get_a_large_event_in_turns_and_wait_for_no_client() {
 
 /// A client resumes at the next revision. One that names a later revision has seen another history, and would miss the
 /// changes until then.
+/// Each connection has room for one frame at a time, and they drain in turns.
+#[test]
+fn a_quiet_watch_waits_for_one_turn_of_each_slow_watch_of_its_connection_whatever_other_connections_do() {
+    const SLOW_WATCHES: u64 = 4;
+
+    let mut stage = Stage::new();
+    (0..50).for_each(|_| stage.set_large(100_000));
+    stage.set("quiet");
+
+    let quiet = Filter { keys: Keys::Prefix("quiet".into()), ..all() };
+    for connection in [1, 2] {
+        (0..SLOW_WATCHES).for_each(|number| stage.start(RequestId { number, ..id(connection) }, 1));
+        stage.watches.start(Instant(0), id(connection), quiet.clone(), Revision(1), &stage.store, &mut stage.replies);
+        stage.watches.add_credit(ConnectionId(connection), 0, Reader::Gateway);
+    }
+    stage.replies.frames.clear();
+
+    for connection in [1, 2].into_iter().cycle().take(2 * (SLOW_WATCHES as usize + 1)) {
+        stage.watches.add_credit(ConnectionId(connection), 100_000, Reader::Gateway);
+        stage.advance();
+    }
+
+    let is_quiet = |frame: &Frame| frame.fields::<Push>().unwrap().id == id(1).number;
+    let served = stage.replies.frames.iter().filter(|(_, frame)| is_quiet(frame)).map(|(connection, _)| connection.0);
+    assert_eq!(Vec::from_iter(served), [1, 2]);
+}
+
 #[test]
 fn a_watch_starts_at_the_next_revision_at_the_latest() {
     let mut stage = Stage::new();
