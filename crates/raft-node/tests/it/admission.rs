@@ -162,6 +162,38 @@ fn a_release_and_a_command_about_the_same_subject_keep_their_order() {
 }
 
 #[test]
+fn a_command_passes_no_earlier_command_of_its_sender_unless_it_is_a_release() {
+    let (mut cluster, _, _) = congested();
+    // So that the release still waits when the commands after it are due.
+    (3..100).for_each(|session| _ = propose(&mut cluster, session, Class::Release, 2_000));
+
+    let first = propose(&mut cluster, 2, Class::Ordinary, 100);
+    let release = propose(&mut cluster, 2, Class::Release, 2_000);
+    let about_the_same = propose(&mut cluster, 2, Class::Ordinary, 2_000);
+    let about_another = propose(&mut cluster, 2, Class::Ordinary, 101);
+
+    check_order(&mut cluster, &[first, about_the_same, about_another]);
+    check_order(&mut cluster, &[release, about_the_same]);
+
+    // The release is due first here, and a command about its subject must not follow it past an earlier one.
+    let (mut cluster, _, _) = congested();
+    let first = propose(&mut cluster, 1, Class::Ordinary, 100);
+    let release = propose(&mut cluster, 1, Class::Release, 101);
+    let about_the_same = propose(&mut cluster, 1, Class::Ordinary, 101);
+    check_order(&mut cluster, &[release, first, about_the_same]);
+}
+
+#[test]
+fn a_command_that_waits_for_many_releases_of_its_sender_holds_up_no_other_sender() {
+    let (mut cluster, _) = stalled();
+    let flood: Vec<_> = (0..300).map(|_| propose(&mut cluster, 1, Class::Release, 2_000)).collect();
+    let after_flood = propose(&mut cluster, 1, Class::Ordinary, 100);
+    let other = propose(&mut cluster, 2, Class::Ordinary, 3_000);
+
+    check_order(&mut cluster, &[other, flood[150], flood[299], after_flood]);
+}
+
+#[test]
 fn a_flood_of_releases_or_renewals_starves_nobody() {
     for class in [Class::Release, Class::Urgent] {
         let (mut cluster, _) = stalled();
@@ -194,34 +226,29 @@ fn a_command_is_withdrawn_only_while_it_waits_and_only_by_its_client() {
 }
 
 #[test]
-fn the_newest_client_goes_first_while_clients_leave_a_queue_that_moves() {
-    for has_moved in [false, true] {
-        // The window takes one of these at a time.
-        let (mut cluster, _) = stalled();
-        for (client, size_bytes) in [(1, 200_000), (1, 1_000_000), (1, 1_000_000), (2, 1_500_000)] {
-            propose_for(&mut cluster, client, TIMEOUT, Class::Ordinary, size_bytes);
-        }
-        if has_moved {
-            sync_slowly(&mut cluster, Duration::from_millis(400));
-        }
-        withdraw(&mut cluster, 2, None);
-
-        let mut crowd = [5, 6, 7].map(|client| propose_for(&mut cluster, client, TIMEOUT, Class::Ordinary, 200_000));
-        if has_moved {
-            crowd.reverse();
-        }
-        check_order(&mut cluster, &crowd[..2]);
+fn a_client_that_leaves_does_not_change_the_order_of_the_others() {
+    // The window takes one of these at a time.
+    let (mut cluster, _) = stalled();
+    for (client, size_bytes) in [(1, 200_000), (1, 1_000_000), (1, 1_000_000), (2, 1_500_000)] {
+        propose_for(&mut cluster, client, TIMEOUT, Class::Ordinary, size_bytes);
     }
+    sync_slowly(&mut cluster, Duration::from_millis(400));
+    withdraw(&mut cluster, 2, None);
+
+    let crowd = [5, 6, 7].map(|client| propose_for(&mut cluster, client, TIMEOUT, Class::Ordinary, 200_000));
+    check_order(&mut cluster, &crowd);
 }
 
 #[test]
 fn a_crowd_and_larger_commands_do_not_starve_each_other() {
     let (mut cluster, _) = stalled();
     propose(&mut cluster, 0, Class::Ordinary, 140_000);
-    let large = [1, 2].map(|session| propose(&mut cluster, session, Class::Ordinary, 60_000));
     let crowd: Vec<_> = (3..23).map(|session| propose(&mut cluster, session, Class::Ordinary, 20_000)).collect();
+    let large = propose(&mut cluster, 1, Class::Ordinary, 600_000);
 
-    check_order(&mut cluster, &[crowd[0], large[0], crowd[1], crowd[8], large[1], crowd[12]]);
+    // By its share, each of them would have 30 turns first. And it holds up none that was there before it.
+    let later: Vec<_> = (0..4 * 20).map(|turn| propose(&mut cluster, 3 + turn % 20, Class::Ordinary, 20_000)).collect();
+    check_order(&mut cluster, &[crowd[19], large, later[79]]);
 }
 
 #[test]

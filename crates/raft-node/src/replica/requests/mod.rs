@@ -4,6 +4,7 @@
 
 mod admission;
 mod commands;
+mod crowd;
 mod forwards;
 mod lanes;
 pub(super) mod large_replies;

@@ -3,6 +3,8 @@
 //! Urgent commands go first, and have room of their own. Releases, accepted work and ordinary commands get equal shares
 //! of the cost. So a few releases pass any number of ordinary commands, and yet a flood of them starves nobody. Within a
 //! class, the senders take turns ([`Lanes`]).
+//!
+//! The releases and ordinary commands of one sender keep their order, except that a release passes commands about other subjects.
 
 use raft_core::Instant;
 
@@ -15,7 +17,8 @@ const HEAD_START_COST: u64 = 64 << 10;
 
 #[derive(Debug)]
 pub(super) struct Queue {
-    urgent: Lanes,
+    /// It has no share: its `served_cost` is never compared.
+    urgent: Part,
     releases: Part,
     accepted: Part,
     ordinary: Part,
@@ -24,7 +27,7 @@ pub(super) struct Queue {
     subjects_of: SubjectsOf,
 }
 
-/// A class that shares the window with the others.
+/// The commands of one class.
 #[derive(Debug, Default)]
 struct Part {
     lanes: Lanes,
@@ -34,7 +37,7 @@ struct Part {
 impl Queue {
     pub(super) fn new(subjects_of: SubjectsOf) -> Self {
         Self {
-            urgent: Lanes::default(),
+            urgent: Part::default(),
             releases: Part::default(),
             accepted: Part::default(),
             ordinary: Part::default(),
@@ -47,14 +50,23 @@ impl Queue {
         [&self.releases, &self.accepted, &self.ordinary]
     }
 
+    const fn part_mut(&mut self, class: Class) -> &mut Part {
+        match class {
+            Class::Urgent => &mut self.urgent,
+            Class::Release => &mut self.releases,
+            Class::Accepted => &mut self.accepted,
+            Class::Ordinary => &mut self.ordinary,
+        }
+    }
+
     pub(super) fn is_empty(&self) -> bool {
-        self.urgent.is_empty() && self.parts().iter().all(|part| part.lanes.is_empty())
+        self.urgent.lanes.is_empty() && self.parts().iter().all(|part| part.lanes.is_empty())
     }
 
     /// What the sender of `command` has waiting in its class.
     pub(super) fn backlog_before(&self, command: &QueuedCommand) -> Backlog {
         let lanes = match command.ticket.label.class {
-            Class::Urgent => &self.urgent,
+            Class::Urgent => &self.urgent.lanes,
             Class::Release => &self.releases.lanes,
             Class::Accepted => &self.accepted.lanes,
             Class::Ordinary => &self.ordinary.lanes,
@@ -63,61 +75,62 @@ impl Queue {
     }
 
     pub(super) fn push(&mut self, now: Instant, mut command: QueuedCommand) {
-        command.ticket.label.class = self.class_in_order(&command);
+        // A release that overtook the write which it undoes would leave that behind.
+        let is_release = command.ticket.label.class == Class::Release;
+        if is_release && self.ordinary.lanes.has_predecessor_of(&command, self.subjects_of) {
+            command.ticket.label.class = Class::Ordinary;
+        }
 
-        let part = match command.ticket.label.class {
-            Class::Urgent => return self.urgent.push(now, command),
-            Class::Release => &mut self.releases,
-            Class::Accepted => &mut self.accepted,
-            Class::Ordinary => &mut self.ordinary,
-        };
-
+        let head_start = self.served_cost.saturating_sub(HEAD_START_COST);
+        let part = self.part_mut(command.ticket.label.class);
         if part.lanes.is_empty() {
-            part.served_cost = part.served_cost.max(self.served_cost.saturating_sub(HEAD_START_COST));
+            part.served_cost = part.served_cost.max(head_start);
         }
         part.lanes.push(now, command);
     }
 
-    /// The class in which a command stays behind its sender's earlier ones about the same subject. A release that overtook
-    /// the write which it undoes would leave that behind.
-    fn class_in_order(&self, command: &QueuedCommand) -> Class {
-        let follows = |part: &Part| part.lanes.has_predecessor_of(command, self.subjects_of);
-
-        match command.ticket.label.class {
-            Class::Release if follows(&self.ordinary) => Class::Ordinary,
-            Class::Ordinary if follows(&self.releases) => Class::Release,
-            class @ (Class::Urgent | Class::Release | Class::Accepted | Class::Ordinary) => class,
-        }
-    }
-
     /// Whether [`Queue::pop_if`] would return a command.
     pub(super) fn can_pop(&self, may_go: impl Fn(&QueuedCommand) -> bool) -> bool {
-        let waiting = self.parts().into_iter().filter(|part| !part.lanes.is_empty());
-        let in_turn = waiting.min_by_key(|part| part.served_cost).and_then(|part| part.lanes.first());
-
-        self.urgent.first().into_iter().chain(in_turn).any(may_go)
+        let in_turn = self.in_turn().map(|(_, command)| command);
+        self.urgent.lanes.first().into_iter().chain(in_turn).any(may_go)
     }
 
     /// Takes the next command, if it `may_go`.
     pub(super) fn pop_if(&mut self, now: Instant, may_go: impl Fn(&QueuedCommand) -> bool) -> Option<QueuedCommand> {
-        if let Some(urgent) = self.urgent.pop_if(now, &may_go) {
-            return Some(urgent);
+        if let Some(urgent) = self.urgent.lanes.first().filter(|urgent| may_go(urgent)) {
+            return self.urgent.lanes.serve(now, urgent.sender);
         }
 
-        let parts = [&mut self.releases, &mut self.accepted, &mut self.ordinary];
-        let waiting = parts.into_iter().filter(|part| !part.lanes.is_empty());
-        let part = waiting.min_by_key(|part| part.served_cost)?;
-        let command = part.lanes.pop_if(now, may_go)?;
+        let (turn_of, next) = self.in_turn().filter(|(_, next)| may_go(next))?;
+        let QueuedCommand { sender, ticket, .. } = *next;
+        let part = self.part_mut(turn_of);
+        let served_before = part.served_cost;
 
-        self.served_cost = self.served_cost.max(part.served_cost);
-        part.served_cost = part.served_cost.saturating_add(command.ticket.cost);
-        Some(command)
+        part.served_cost = part.served_cost.saturating_add(ticket.cost);
+        if turn_of != ticket.label.class {
+            part.lanes.end_turn(now, sender, ticket.cost);
+        }
+
+        self.served_cost = self.served_cost.max(served_before);
+        self.part_mut(ticket.label.class).lanes.serve(now, sender)
+    }
+
+    /// The class whose turn it is, and the command that goes in this turn.
+    fn in_turn(&self) -> Option<(Class, &QueuedCommand)> {
+        let waiting = self.parts().into_iter().filter(|part| !part.lanes.is_empty());
+        let first = waiting.min_by_key(|part| part.served_cost)?.lanes.first()?;
+        let class = first.ticket.label.class;
+
+        // An ordinary command gives its turn to an earlier release of its sender.
+        let is_earlier = |release: &&QueuedCommand| class == Class::Ordinary && release.arrived <= first.arrived;
+        let release = self.releases.lanes.first_of(first.sender).filter(is_earlier);
+        Some((class, release.unwrap_or(first)))
     }
 
     /// Removes the commands for which `is_over` holds.
     pub(super) fn take_if(&mut self, now: Instant, is_over: impl Fn(&QueuedCommand) -> bool) -> Vec<QueuedCommand> {
-        let all = [&mut self.urgent, &mut self.releases.lanes, &mut self.accepted.lanes, &mut self.ordinary.lanes];
-        all.into_iter().flat_map(|lanes| lanes.take_if(now, &is_over)).collect()
+        let all = [&mut self.urgent, &mut self.releases, &mut self.accepted, &mut self.ordinary];
+        all.into_iter().flat_map(|part| part.lanes.take_if(now, &is_over)).collect()
     }
 
     /// See [`Lanes::withdraw`]. A client that leaves after a release still means to give back, so that stays.

@@ -1,4 +1,6 @@
-//! A crowd of senders with one command each, which the lanes cannot all serve within their timeout.
+//! More senders than the lanes can serve within their timeout, and what only looks like that.
+
+use std::time::Duration;
 
 use super::*;
 use crate::machine::label::Label;
@@ -10,8 +12,9 @@ const LARGE_BYTES: usize = 48_000;
 const STEP: Duration = Duration::from_millis(200);
 const TIMEOUT: Duration = Duration::from_secs(9);
 
+/// Senders that wait for each answer.
 #[derive(Default)]
-struct Crowd {
+struct ClosedLoop {
     lanes: Lanes,
     now: Instant,
     /// When each sender comes back after its answer.
@@ -20,7 +23,7 @@ struct Crowd {
     refusals: u32,
 }
 
-impl Crowd {
+impl ClosedLoop {
     fn of(senders: u64) -> Self {
         let away = (0..senders).map(|session| (sender(session), Instant(0))).collect();
         let served = (0..senders).map(|session| (sender(session), 0)).collect();
@@ -34,7 +37,7 @@ impl Crowd {
             self.lanes.push(now, command(now, sender, LARGE_BYTES));
         }
 
-        let served = self.lanes.pop_if(now, |_| true).unwrap().sender;
+        let served = pop(&mut self.lanes, now).unwrap().sender;
         *self.served.get_mut(&served).unwrap() += 1;
         self.away.insert(served, now);
 
@@ -50,6 +53,10 @@ impl Crowd {
             self.step(pause);
         }
     }
+}
+
+fn pop(lanes: &mut Lanes, now: Instant) -> Option<QueuedCommand> {
+    lanes.serve(now, lanes.first()?.sender)
 }
 
 fn sender(session: u64) -> Sender {
@@ -71,7 +78,7 @@ fn command(now: Instant, sender: Sender, size_bytes: usize) -> QueuedCommand {
 #[test]
 fn each_sender_gets_at_least_a_quarter_of_an_equal_share() {
     for (senders, pause_seconds) in [(50, 0), (80, 0), (80, 1), (80, 5), (200, 1), (500, 0)] {
-        let mut crowd = Crowd::of(senders);
+        let mut crowd = ClosedLoop::of(senders);
         crowd.run(40 * senders, Duration::from_secs(pause_seconds));
 
         let shares: Vec<u32> = crowd.served.into_values().collect();
@@ -81,7 +88,7 @@ fn each_sender_gets_at_least_a_quarter_of_an_equal_share() {
 
 #[test]
 fn a_small_command_passes_a_crowd_that_runs_out_of_time() {
-    let mut crowd = Crowd::of(80);
+    let mut crowd = ClosedLoop::of(80);
     let modest = sender(80);
 
     for _ in 0..800 {
@@ -96,7 +103,7 @@ fn a_small_command_passes_a_crowd_that_runs_out_of_time() {
 
 #[test]
 fn the_refusals_end_once_the_crowd_fits_into_its_timeout() {
-    let mut crowd = Crowd::of(80);
+    let mut crowd = ClosedLoop::of(80);
     crowd.run(400, Duration::ZERO);
 
     for _ in 0..400 {
@@ -107,41 +114,127 @@ fn the_refusals_end_once_the_crowd_fits_into_its_timeout() {
     crowd.refusals = 0;
     crowd.run(400, Duration::ZERO);
     assert_eq!(crowd.refusals, 0);
-    assert!(crowd.lanes.jitter_until < crowd.now);
+    assert!(!crowd.lanes.crowd.has_lottery(crowd.now));
+}
+
+/// Each sender has one command, and leaves after its timeout. A command that is served takes a ninth of that to finish.
+#[test]
+fn most_of_the_capacity_goes_to_senders_that_are_still_there() {
+    const STEPS: u64 = 4_000;
+
+    for load_percent in [105, 120, 200, 1_000] {
+        let mut lanes = Lanes::default();
+        let mut arrivals = VecDeque::new();
+        let mut in_time = 0;
+
+        for step in 0..STEPS {
+            let now = Instant(0).after(STEP * u32::try_from(step).unwrap());
+            for session in step * load_percent / 100..(step + 1) * load_percent / 100 {
+                lanes.push(now, command(now, sender(session), LARGE_BYTES));
+                arrivals.push_back((now, sender(session)));
+            }
+            while let Some((_, left)) = arrivals.pop_front_if(|(arrived, _)| arrived.after(TIMEOUT) <= now) {
+                lanes.withdraw(now, left, None);
+            }
+
+            let served = pop(&mut lanes, now).unwrap();
+            in_time += u64::from(now.after(TIMEOUT / 9) <= served.deadline);
+        }
+
+        assert!(in_time >= STEPS * 8 / 10, "{in_time} of {STEPS} at {load_percent} % of the capacity");
+    }
 }
 
 #[test]
-fn the_order_of_arrival_holds_unless_the_oldest_sender_loses_its_turn_in_a_queue_that_moves() {
+fn one_impatient_sender_changes_nothing_for_the_others() {
+    // The others wait for 40 steps. With about that patience, it is lost again and again just when its turn is next.
+    for patience_steps in 1..45 {
+        let mut crowd = ClosedLoop::of(40);
+        crowd.step(Duration::ZERO);
+
+        // It opens a connection for each attempt.
+        for impatient in (100..120).map(sender) {
+            crowd.served.insert(impatient, 0);
+            crowd.lanes.push(crowd.now, command(crowd.now, impatient, LARGE_BYTES));
+            for _ in 0..patience_steps {
+                crowd.step(Duration::ZERO);
+                crowd.away.remove(&impatient);
+            }
+
+            crowd.lanes.withdraw(crowd.now, impatient, None);
+            assert!(!crowd.lanes.crowd.has_lottery(crowd.now), "with a patience of {patience_steps} steps");
+        }
+        assert_eq!(crowd.refusals, 0);
+    }
+}
+
+#[test]
+fn a_pause_refuses_only_those_who_have_waited_through_it() {
+    for pause in [TIMEOUT / 4, TIMEOUT / 2, TIMEOUT * 2] {
+        let mut crowd = ClosedLoop::of(40);
+        crowd.run(100, Duration::ZERO);
+        crowd.now = crowd.now.after(pause);
+        crowd.run(45, Duration::ZERO);
+        assert!(crowd.refusals > 1);
+
+        crowd.refusals = 0;
+        crowd.run(400, Duration::ZERO);
+        assert_eq!(crowd.refusals, 0, "after a pause of {pause:?}");
+    }
+}
+
+#[test]
+fn lots_are_drawn_only_if_a_queue_that_moves_loses_its_next_senders_in_two_waves_in_a_row() {
     #[derive(Clone, Copy, Debug, PartialEq)]
     enum Cause {
         Crowd,
         Pause,
         Greed,
         Impatience,
+        SeparateBursts,
     }
 
-    for cause in [Cause::Crowd, Cause::Pause, Cause::Greed, Cause::Impatience] {
-        let (start, now) = (Instant(0), Instant(0).after(TIMEOUT));
-        let [refused, patient, served] = [100, 101, 102].map(sender);
+    for cause in [Cause::Crowd, Cause::Pause, Cause::Greed, Cause::Impatience, Cause::SeparateBursts] {
+        let [patient, served] = [100, 101].map(sender);
         let mut lanes = Lanes::default();
+        let mut now = Instant(0);
 
         if cause == Cause::Impatience {
-            lanes.push(start, QueuedCommand { deadline: now.after(TIMEOUT), ..command(start, patient, LARGE_BYTES) });
+            lanes.push(now, QueuedCommand { deadline: Instant(u64::MAX), ..command(now, patient, LARGE_BYTES) });
         }
-        lanes.push(start, command(start, refused, LARGE_BYTES));
-        if cause == Cause::Greed {
-            lanes.push(now, command(now, refused, LARGE_BYTES));
-        }
-        if cause != Cause::Pause {
-            lanes.push(now, command(now, served, 100));
-            lanes.serve(now, served);
-        }
-        assert_eq!(lanes.take_if(now, |command| command.deadline <= now).len(), 1);
 
-        for session in 0..20 {
-            lanes.push(now, command(now, sender(session), LARGE_BYTES));
+        for _ in 0..2 {
+            if cause == Cause::SeparateBursts {
+                now = now.after(TIMEOUT * 2);
+            }
+            (0..2).for_each(|session| lanes.push(now, command(now, sender(session), LARGE_BYTES)));
+            now = now.after(TIMEOUT);
+
+            if cause == Cause::Greed {
+                lanes.push(now, command(now, sender(0), LARGE_BYTES));
+            }
+            if cause != Cause::Pause {
+                lanes.push(now, command(now, served, 100));
+                lanes.serve(now, served);
+            }
+            assert!(lanes.take_if(now, |command| command.deadline <= now).len() >= 2);
         }
-        let order = std::iter::from_fn(|| lanes.pop_if(now, |_| true)).map(|command| command.sender);
-        assert_eq!(order.filter(|sender| *sender < refused).is_sorted(), cause != Cause::Crowd, "{cause:?}");
+
+        assert_eq!(lanes.crowd.has_lottery(now), cause == Cause::Crowd, "{cause:?}");
     }
+}
+
+#[test]
+fn a_sender_with_many_commands_gets_about_one_share_of_a_lottery() {
+    let mut crowd = ClosedLoop::of(200);
+    let bulk = sender(200);
+    crowd.served.insert(bulk, 0);
+
+    for _ in 0..8_000 {
+        crowd.lanes.push(crowd.now, command(crowd.now, bulk, LARGE_BYTES));
+        crowd.step(Duration::ZERO);
+        crowd.away.remove(&bulk);
+    }
+
+    assert!((20..80).contains(&crowd.served[&bulk]), "{} where all have 40 on average", crowd.served[&bulk]);
 }
