@@ -64,7 +64,7 @@ async fn refusal_of(address: &str, hello: &Hello) -> HandshakeRefusal {
 #[tokio::test]
 async fn servers_agree_on_their_members_and_exchange_messages() {
     let (mut first, mut second) = form(&addresses(1, 2)).await;
-    assert_eq!(first.members(), second.members());
+    assert_eq!((first.members(), first.cluster()), (second.members(), second.cluster()));
     assert!(first.members().has(id(1), DiskId(100)) && first.members().has(id(2), DiskId(200)));
 
     wait_for(&mut first, &Input::Reachable { peer: id(2) }).await;
@@ -128,6 +128,7 @@ async fn a_client_learns_the_leader_and_gets_all_responses_after_it_has_stopped_
 
     let addresses = addresses(5, 1);
     let mut server = start(1, 100, &addresses, &Configuration::default()).await.unwrap();
+    assert_eq!(refusal_of(&addresses[&id(1)], &client_hello()).await, HandshakeRefusal::Starting);
     server.set_status(Some(id(1)), ClusterTime(42));
 
     let (connection, welcome) = connect(&addresses[&id(1)], &client_hello(), PATIENCE, MAX_FRAME_BYTES).await.unwrap();

@@ -79,8 +79,11 @@ fn welcome(local: &Local, hello: &Hello) -> Result<Welcome, HandshakeRefusal> {
 
     match (cluster, hello.cluster) {
         (Some(ours), Some(theirs)) if ours != theirs => return Err(HandshakeRefusal::WrongCluster { ours, theirs }),
-        (None, theirs) if theirs.is_some() || hello.role == Role::Client => return Err(HandshakeRefusal::Starting),
+        (None, Some(_)) => return Err(HandshakeRefusal::Starting),
         _ => {}
+    }
+    if hello.role == Role::Client && status.time.is_none() {
+        return Err(HandshakeRefusal::Starting);
     }
     if let Role::Peer(peer) = &hello.role {
         check_peer(local, &status.members, peer)?;
@@ -93,7 +96,7 @@ fn welcome(local: &Local, hello: &Hello) -> Result<Welcome, HandshakeRefusal> {
         disk: local.identity.disk.0,
         incarnation: local.identity.incarnation.0,
         client_address: local.address_of(local.identity.id),
-        cluster_time_ns: status.time.0,
+        cluster_time_ns: status.time.unwrap_or_default().0,
         leader: status.leader.map(|leader| (leader.as_u64(), local.address_of(leader))),
     })
 }

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use raft_core::{ClusterTime, Configuration, Input, Message, NodeId, PeerIdentity};
+use raft_core::{ClusterId, ClusterTime, Configuration, Input, Message, NodeId, PeerIdentity};
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -101,7 +101,8 @@ struct Status {
     /// Empty until the cluster has formed.
     members: Configuration,
     leader: Option<NodeId>,
-    time: ClusterTime,
+    /// `None` until the server is ready for clients.
+    time: Option<ClusterTime>,
 }
 
 impl Transport {
@@ -131,7 +132,7 @@ impl Transport {
         let listener = listener.map_err(|source| TransportError::Listen { address: address.clone(), source })?;
 
         let (sender, received) = mpsc::channel(MAX_WAITING);
-        let status = Mutex::new(Status { members: stored.clone(), leader: None, time: ClusterTime(0) });
+        let status = Mutex::new(Status { members: stored.clone(), leader: None, time: None });
         let local =
             Arc::new(Local { identity, addresses: addresses.clone(), received: sender, log: Box::new(log), status });
         let mut tasks = JoinSet::new();
@@ -150,6 +151,12 @@ impl Transport {
     #[must_use]
     pub const fn members(&self) -> &Configuration {
         &self.members
+    }
+
+    /// The ID of the cluster, which is derived from the disk IDs of its members.
+    #[must_use]
+    pub fn cluster(&self) -> ClusterId {
+        ClusterId(cluster_of(&self.members).unwrap_or_default())
     }
 
     /// Sends the message of an `Effect::Send`. It never waits. If a link is down or full, the message is lost, and the
@@ -177,11 +184,12 @@ impl Transport {
         all
     }
 
-    /// Sets what new clients learn from their handshake: the leader, and the cluster time for their sessions.
+    /// Sets what new clients learn from their handshake: the leader, and the cluster time from which they compute their
+    /// deadlines. Until the first call, clients are asked to retry.
     pub fn set_status(&self, leader: Option<NodeId>, time: ClusterTime) {
         let mut status = self.local.status();
         status.leader = leader;
-        status.time = time;
+        status.time = Some(time);
     }
 
     fn open_links(&mut self) {
