@@ -22,13 +22,17 @@ impl Arguments {
 
         let mut addresses = BTreeMap::new();
         for member in members.to_string_lossy().split(',') {
-            let (id, address) = member.split_once('=').ok_or(USAGE)?;
+            let (id, address) = member.split_once('=').filter(|(_, address)| address.contains(':')).ok_or(USAGE)?;
             if addresses.insert(parse_id(id)?, address.to_owned()).is_some() {
                 return Err(format!("node {id} is listed twice; give each node its own ID").into());
             }
         }
 
-        Ok(Self { id: parse_id(&id.to_string_lossy())?, addresses, folder: folder.into() })
+        let id = parse_id(&id.to_string_lossy())?;
+        if !addresses.contains_key(&id) {
+            return Err(format!("the list has no address for {id}; list all nodes, this one too").into());
+        }
+        Ok(Self { id, addresses, folder: folder.into() })
     }
 }
 

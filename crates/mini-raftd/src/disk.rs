@@ -18,7 +18,7 @@ pub(crate) struct Disk {
     /// The open folder. Its lock keeps a second process out.
     lock: File,
     pub(crate) identity: PeerIdentity,
-    /// What a restart finds after the next sync.
+    /// What a restart finds after the next sync. Its log begins after `state.base`, the snapshot's last included entry.
     pub(crate) state: Restored,
     /// The data of `state.snapshot`.
     pub(crate) snapshot: Bytes,
@@ -65,7 +65,12 @@ impl Disk {
         (self.identity, self.state) = first.fields()?;
         self.snapshot = first.payload;
 
-        while let Some(record) = read_record(&mut rest)? {
+        while !rest.is_empty() {
+            let left_bytes = rest.len();
+            let Some(record) = read_record(&mut rest)? else {
+                eprintln!("{} cut a torn record of {left_bytes} bytes off its log", self.identity.id);
+                break;
+            };
             self.state.replay(record.fields()?);
         }
         Ok(())
@@ -128,7 +133,7 @@ fn write_record(frame: &Frame, output: &mut BytesMut) -> Result<()> {
     Ok(frame.encode(output, usize::MAX)?)
 }
 
-/// Takes the next record off `rest`. Returns `None` at the end, and for a last record that a crash has torn: that one was never
+/// Takes the next record off `rest`. Returns `None` for a last record that a crash has torn: that one was never
 /// synced, so it was never acknowledged.
 fn read_record(rest: &mut &[u8]) -> Result<Option<Frame>> {
     // After a power loss, some file systems show zeros where the data was not written.

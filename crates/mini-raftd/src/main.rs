@@ -59,6 +59,8 @@ impl Server {
 
         let log = move |line: &str| eprintln!("{id} {line}");
         let transport = Transport::start(disk.identity, &addresses, &disk.state.initial, log).await?;
+
+        // The first start has just learned the disk IDs of the members.
         disk.state.initial = transport.members().clone();
         disk.rewrite()?;
 
@@ -111,6 +113,7 @@ impl Server {
             }
             self.take_snapshot_if_due()?;
 
+            // New clients learn the leader, and the cluster's clock, from which they compute their deadlines.
             let time = self.raft.leader_time(self.now()).unwrap_or(self.raft.log().last_stamp());
             self.transport.set_status(self.raft.leader(), time);
         }

@@ -18,9 +18,15 @@ impl Server {
 
         match request.body {
             RequestBody::NodeStatus => client.respond(ResponseBody::NodeStatus(self.status())),
+            RequestBody::StateHash { revision } => {
+                let revision = revision.unwrap_or(self.store.revision());
+                client.respond(ResponseBody::StateHash { revision, hash: self.store.hash_at(revision) });
+            }
 
-            // Only the leader serves the rest. A follower names it, and the client retries there (§6.2).
-            _ if client.leader.is_some() => client.fail(RequestErrorKind::NoLeader, "this node is not the leader"),
+            // Only the leader serves these. A follower names it, and the client retries there (§6.2).
+            RequestBody::Write | RequestBody::Read { .. } if client.leader.is_some() => {
+                client.fail(RequestErrorKind::NoLeader, "this node is not the leader");
+            }
 
             // The payload is the command, such as `set` or `del`. It goes into the log unchanged.
             RequestBody::Write if Envelope::decode(&frame.payload).is_ok() => {
@@ -30,7 +36,8 @@ impl Server {
                 let id = self.clients.add_read(client, query);
                 self.step(Input::Read { id })?;
             }
-            _ => client.fail(RequestErrorKind::Invalid, "mini-raftd does not have this command; use raftd"),
+            _ => client
+                .fail(RequestErrorKind::Invalid, "mini-raftd lacks this command, and values over 1 MiB; use raftd"),
         }
         Ok(())
     }
@@ -50,7 +57,7 @@ impl Server {
         let members = self.addresses.iter();
         NodeStatus {
             id: self.raft.id().as_u64(),
-            cluster: None,
+            cluster: Some(self.transport.cluster().to_string()),
             role: self.raft.role().to_string().replace('-', "_"),
             term: self.raft.term().0,
             leader: self.raft.leader().map(NodeId::as_u64),

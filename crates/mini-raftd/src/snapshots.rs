@@ -8,7 +8,7 @@ use raft_net::{Frame, FrameKind};
 
 use crate::{Result, Server};
 
-/// So little that a short experiment sees a snapshot. A larger store waits until the log has its size (§5.1.2).
+/// So little that a short experiment sees a snapshot. With a larger store, the log grows to the size of the last snapshot (§5.1.2).
 const MIN_LOG_BYTES: usize = 256 << 10;
 /// So much of the log stays in memory after a snapshot, for a follower that is only slightly behind.
 pub(crate) const LOG_TAIL_BYTES: usize = 64 << 10;

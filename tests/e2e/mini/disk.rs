@@ -39,6 +39,7 @@ fn a_torn_last_record_is_cut() {
         assert_eq!(ctl.run(&["get", "c"]).done()["value"], "3");
         nodes.kill(1);
     }
+    assert_eq!(nodes.output(1).matches("cut a torn record").count(), 6);
 }
 
 #[test]

@@ -29,10 +29,11 @@ fn raftctl_works_through_every_node() {
         assert_eq!(ctl.run(&["get", "color"]).json()["found"], false);
 
         let refusal = ctl.run(&["member", "list"]).json();
-        assert_eq!(refusal["message"], "mini-raftd does not have this command; use raftd");
+        assert_eq!(refusal["message"], "mini-raftd lacks this command, and values over 1 MiB; use raftd");
     }
 
     let ctl = nodes.ctl(&ALL);
+    eventually(|| ctl.run(&["hash"]).json()["equal"] == true);
     ctl.run(&["set", "lock", "mine", "--ttl", "1s"]).done();
     eventually(|| ctl.run(&["get", "lock"]).json()["found"] == false);
 }
@@ -74,6 +75,16 @@ fn a_leader_without_a_majority_answers_no_read() {
     nodes.others(leader).into_iter().for_each(|id| nodes.kill(id));
 
     assert_eq!(script.ask("get color")["ok"], false);
+}
+
+#[test]
+fn a_restarted_node_without_a_majority_knows_that_its_cluster_has_formed() {
+    let mut nodes = Nodes::start(3);
+    ALL.into_iter().for_each(|id| nodes.kill(id));
+    nodes.start_nodes(&[1]);
+
+    let ctl = nodes.ctl(&[1]);
+    until(|| ctl.run(&["status"]).json(), |status| status["cluster"].is_string());
 }
 
 #[test]
@@ -120,10 +131,11 @@ fn mistakes_on_the_command_line_are_named() {
     assert!(error.contains("cannot listen at"), "{error}");
 
     nodes.kill(1);
-    let mistakes: [(&[&str], &str); 7] = [
+    let mistakes: [(&[&str], &str); 8] = [
         (&["--help"], "usage: mini-raftd ID"),
         (&["n1", &list, "n1"], "invalid node ID \"n1\""),
         (&["1", "127.0.0.1:1", "n1"], "usage: mini-raftd ID"),
+        (&["1", "1=127.0.0.1", "n1"], "usage: mini-raftd ID"),
         (&["1", &nodes.list(&[1, 1]), "n1"], "node 1 is listed twice"),
         (&["3", &list, "n3"], "no address for n3"),
         (&["2", &list, "n1"], "belongs to n1"),
@@ -133,6 +145,8 @@ fn mistakes_on_the_command_line_are_named() {
         let error = error_of(nodes.command(arguments));
         assert!(error.contains(cause), "{arguments:?}: {error}");
     }
+
+    assert!(!nodes.path("n3").exists(), "a mistyped ID claims no folder");
 
     nodes.start_nodes(&[1]);
     nodes.ctl(&[1]).run(&["set", "unharmed", "1"]).done();
