@@ -207,7 +207,7 @@ fn lots_are_drawn_only_if_a_queue_that_moves_loses_its_next_senders_in_two_waves
             if cause == Cause::SeparateBursts {
                 now = now.after(TIMEOUT * 2);
             }
-            (0..2).for_each(|session| lanes.push(now, command(now, sender(session), LARGE_BYTES)));
+            (0..3).for_each(|session| lanes.push(now, command(now, sender(session), LARGE_BYTES)));
             now = now.after(TIMEOUT);
 
             if cause == Cause::Greed {
@@ -217,7 +217,7 @@ fn lots_are_drawn_only_if_a_queue_that_moves_loses_its_next_senders_in_two_waves
                 lanes.push(now, command(now, served, 100));
                 lanes.serve(now, served);
             }
-            assert!(lanes.take_if(now, |command| command.deadline <= now).len() >= 2);
+            assert!(lanes.take_if(now, |command| command.deadline <= now).len() >= 3);
         }
 
         assert_eq!(lanes.crowd.has_lottery(now), cause == Cause::Crowd, "{cause:?}");
