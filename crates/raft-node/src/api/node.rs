@@ -4,11 +4,11 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use raft_net::Stream;
-use tokio_util::sync::DropGuard;
 
 use crate::api::handle::Handle;
 use crate::config::NodeConfig;
 use crate::error::{NodeError, StartError};
+use crate::io::net::departure::Departure;
 use crate::io::net::handshake::LoopEntry;
 use crate::io::net::listeners::Listeners;
 use crate::io::net::network::Network;
@@ -19,7 +19,8 @@ use crate::server::service::{NoClients, Service};
 
 /// A running server in this process: the threads, sockets and disk around a [`Replica`](crate::Replica) and its [`Service`].
 ///
-/// Dropping it stops the node like [`Node::shutdown`], but without waiting.
+/// Dropping it stops the node like [`Node::shutdown`], but without waiting. Its ports are free at once, and its data directory a
+/// moment later.
 #[derive(Debug)]
 pub struct Node<M: StateMachine, S: Service<M> = NoClients> {
     handle: Handle<M, S>,
@@ -28,7 +29,7 @@ pub struct Node<M: StateMachine, S: Service<M> = NoClients> {
     ended: Ended,
     /// How it has ended, once that was returned.
     outcome: Option<Result<(), String>>,
-    _stop_on_drop: DropGuard,
+    _departure: Departure,
 }
 
 impl<M: StateMachine> Node<M> {
@@ -84,9 +85,9 @@ impl<M: StateMachine, S: Service<M>> Node<M, S> {
         startup::start(None, network, config, machine, service).map(Self::new)
     }
 
-    fn new(Started { remote, address, entry, ended, dropped }: Started<M, S>) -> Self {
+    fn new(Started { remote, address, entry, ended, departure }: Started<M, S>) -> Self {
         let handle = Handle { node: remote, session: Arc::default(), changed_fields: Arc::default() };
-        Self { handle, address, entry, ended, outcome: None, _stop_on_drop: dropped.drop_guard() }
+        Self { handle, address, entry, ended, outcome: None, _departure: departure }
     }
 
     /// Serves a client that the program has accepted itself, and vouches for.

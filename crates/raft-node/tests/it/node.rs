@@ -10,6 +10,7 @@ use tempfile::TempDir;
 
 use crate::cluster::n;
 use crate::machine::{List, command, length_in};
+use crate::trio::{Trio, eventually, freeze};
 
 /// Long enough that only a hanging test reaches it.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
@@ -230,4 +231,49 @@ async fn failed_disk_stops_the_node() {
     let ended = node.ended().await;
     assert!(matches!(ended, Err(NodeError::Disk(_))), "{ended:?}");
     assert_eq!(handle.propose(command(0), TIMEOUT).await, Err(Failure::Stopping), "nothing more is acknowledged");
+}
+
+/// As the tests of a program do, one after the other.
+#[tokio::test]
+async fn a_dropped_cluster_leaves_its_addresses_to_the_next() {
+    let mut old = Trio::start(|_| List::default());
+    let (leader, _) = old.roles().await;
+
+    // It has not noticed anything when the next cluster starts, and then dials the others to transfer its leadership.
+    let frozen = freeze(old.handle(leader)).await;
+    let old_leader = old.handle(leader);
+    old.nodes.clear();
+
+    // The test keeps the sockets open. Closing them would discard the connections that wait there.
+    for socket in (1..=3).map(|id| old.socket(n(id))) {
+        socket.set_nonblocking(true).unwrap();
+        while socket.accept().is_ok() {}
+    }
+
+    let directory = TempDir::new().unwrap();
+    let start = |id| {
+        let config = NodeConfig { data_dir: directory.path().join(format!("{id}")), ..old.config(n(id)) };
+        Node::start_on(old.socket(n(id)), config, List::default()).unwrap()
+    };
+    let (early, late): (Vec<u64>, Vec<u64>) = (1..=3).partition(|id| n(*id) != leader);
+    let mut nodes: Vec<_> = early.into_iter().map(start).collect();
+
+    drop(frozen);
+    eventually(async || old_leader.status().await.is_none()).await;
+    nodes.extend(late.into_iter().map(start));
+
+    for node in &nodes {
+        node.handle().propose(command(1), TIMEOUT).await.unwrap();
+    }
+}
+
+#[tokio::test]
+async fn the_port_of_a_dropped_node_is_free_at_once() {
+    let directory = TempDir::new().unwrap();
+    let node = Node::start(single_node_config(&directory), List::default()).unwrap();
+    let address = node.address();
+
+    let _frozen = freeze(node.handle()).await;
+    drop(node);
+    TcpListener::bind(address).unwrap();
 }

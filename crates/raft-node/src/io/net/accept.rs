@@ -4,7 +4,7 @@
 use std::collections::VecDeque;
 use std::io;
 use std::net::SocketAddr;
-use std::sync::{Arc, OnceLock, mpsc};
+use std::sync::{Arc, Mutex, OnceLock, mpsc};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
@@ -28,15 +28,36 @@ use crate::server::handshake_rules::Serves;
 
 /// The pause after the system denied a connection.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
+/// The thread closes its sockets at once, unless the program's router blocks it.
+const CLOSING_LIMIT: Duration = Duration::from_secs(1);
 const DROPPED_INPUT: &str = "this process was paused; dropped the input of connections that were closed meanwhile";
 
 /// The thread that accepts connections. Dropping it closes its sockets.
 pub(crate) struct Acceptor {
-    /// Cancelled when the node stops accepting connections.
-    pub(crate) closing: CancellationToken,
+    pub(crate) ports: Ports,
     shared: Arc<Shared>,
     runtime: runtime::Handle,
     thread: Option<JoinHandle<()>>,
+}
+
+/// Lets another thread close the sockets of an [`Acceptor`].
+#[derive(Clone, Debug)]
+pub(crate) struct Ports {
+    /// Cancelled when the node stops accepting connections.
+    pub(crate) closing: CancellationToken,
+    /// Nothing is sent: the thread drops its end after the sockets.
+    closed: Arc<Mutex<mpsc::Receiver<()>>>,
+}
+
+impl Ports {
+    /// Waits until another node can bind them.
+    pub(crate) fn close(&self) {
+        self.closing.cancel();
+
+        if let Ok(closed) = self.closed.lock() {
+            let _ = closed.recv_timeout(CLOSING_LIMIT);
+        }
+    }
 }
 
 struct Shared {
@@ -58,10 +79,15 @@ impl Acceptor {
         let closing = CancellationToken::new();
         let (id, closed) = (config.id.as_u64(), closing.clone().cancelled_owned());
         let (started, has_started) = mpsc::sync_channel(1);
+        let (open, has_closed) = mpsc::sync_channel(0);
         let body = move || match runtime::Builder::new_current_thread().enable_all().build() {
             Ok(runtime) => {
                 drop(started.send(Ok(runtime.handle().clone())));
                 tracing::info_span!("node", id).in_scope(|| runtime.block_on(closed));
+
+                // Its tasks own the sockets.
+                drop(runtime);
+                drop(open);
             }
             Err(error) => drop(started.send(Err(error))),
         };
@@ -80,7 +106,8 @@ impl Acceptor {
             pulse,
             entry: OnceLock::new(),
         };
-        Ok(Self { closing, shared: Arc::new(shared), runtime, thread: Some(thread) })
+        let ports = Ports { closing, closed: Arc::new(Mutex::new(has_closed)) };
+        Ok(Self { ports, shared: Arc::new(shared), runtime, thread: Some(thread) })
     }
 
     /// Accepts connections on all sockets of the node.
@@ -119,7 +146,7 @@ impl Acceptor {
 
 impl Drop for Acceptor {
     fn drop(&mut self) {
-        self.closing.cancel();
+        self.ports.closing.cancel();
         // Another node may want the same port next.
         drop(self.thread.take().map(JoinHandle::join));
     }

@@ -7,6 +7,8 @@ mod client_connection;
 pub(crate) mod client_handle;
 pub(crate) mod context;
 #[cfg(unix)]
+pub(crate) mod departure;
+#[cfg(unix)]
 pub(crate) mod dial;
 pub(crate) mod event;
 #[cfg(unix)]

@@ -25,6 +25,7 @@ use super::logging::Logger;
 use super::monotonic_clock::MonotonicClock;
 use super::net::accept::Acceptor;
 use super::net::context::AcceptContext;
+use super::net::departure::{Departure, UntilDropped};
 use super::net::dial::PeerDialer;
 use super::net::handshake::LoopEntry;
 use super::net::listeners::{Further, Listeners, with_port};
@@ -54,8 +55,7 @@ pub(crate) struct Started<M: StateMachine, S: Service<M>> {
     pub(crate) address: SocketAddr,
     pub(crate) entry: LoopEntry,
     pub(crate) ended: Ended,
-    /// Stops the node when it is cancelled.
-    pub(crate) dropped: CancellationToken,
+    pub(crate) departure: Departure,
 }
 
 /// What a server needs from outside.
@@ -185,7 +185,7 @@ fn connect<M: StateMachine, S: Service<M>>(
     let mut options = LinkOptions::default();
     options.silence_limit = config.election_timeout_max;
     let dialer = PeerDialer {
-        encryption,
+        encryption: Some(Arc::new(UntilDropped { dropped: dropped.clone(), encryption })),
         view: context.view.clone(),
         peer_links: context.peer_links.clone(),
         options,
@@ -209,11 +209,12 @@ fn connect<M: StateMachine, S: Service<M>>(
         awaited_level,
         postponed: Vec::new(),
         events,
-        closing: acceptor.closing.clone(),
+        closing: acceptor.ports.closing.clone(),
         serving: context.serving.clone(),
     };
 
+    let departure = Departure { dropped, ports: acceptor.ports.clone() };
     let thread = NodeThread { event_loop, inbox, acceptor, sockets: bound.idle, context };
     let (entry, ended) = thread.start(threads.handles)?;
-    Ok(Started { remote, address: bound.client, entry, ended, dropped })
+    Ok(Started { remote, address: bound.client, entry, ended, departure })
 }
