@@ -5,7 +5,7 @@ use std::fmt::Debug;
 use std::net::IpAddr;
 use std::time::Duration;
 
-use raft_node::testing::check_upgrade;
+use raft_node::testing::{ViolationKind, check, check_upgrade};
 use raft_node::{App, Committed, FeatureLevels, LogIndex, StateMachine, Typed};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -66,6 +66,7 @@ shapes! {
     struct Defaulted { #[serde(default, skip_serializing_if = "Vec::is_empty")] members: Vec<u8> }
     struct WrongDefault { #[serde(default = "seven", skip_serializing_if = "Option::is_none")] limit: Option<u8> }
     struct WriteOnly { #[serde(skip_deserializing)] total: Option<String> }
+    struct Traced { #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")] trace: Option<u8> }
 }
 
 const fn seven() -> Option<u8> {
@@ -106,6 +107,7 @@ fn these_shapes_are_reported_before_any_snapshot_is_due() {
         (complaint(Omitted { members: Vec::new() }), "at `records[0]`: missing field `members`"),
         (complaint(plain(Some(None::<u8>))), "`records.value` has a `Some`"),
         (complaint(plain(plain(Some(json!(null))))), "`records.value.value` has a `Some`"),
+        (complaint(Untagged::<Defaulted, _>::Second(plain(1))), "the field `records.value` is lost"),
     ] {
         assert!(complaint.as_ref().is_some_and(|complaint| complaint.contains(words)), "{words}: {complaint:?}");
     }
@@ -114,19 +116,39 @@ fn these_shapes_are_reported_before_any_snapshot_is_due() {
 /// The change may be meant, and equal values may differ in their encodings.
 #[test]
 fn a_state_that_comes_back_changed_gets_a_warning_and_its_snapshots() {
-    shapes! { enum Changing { Limit(WrongDefault), Total(WriteOnly), Variant(Untagged<Defaulted, Plain<u8>>) } }
+    shapes! {
+        enum Changing { Limit(WrongDefault), Total(WriteOnly), Trace(Traced), Cache(Cached), Flat(Flat<Traced>) }
+        struct Cached { #[serde(skip_deserializing, default = "idle")] cache: Activity }
+        enum Activity { Idle { since: u8 }, Busy { job: u8 } }
+    }
+    const fn idle() -> Activity {
+        Activity::Idle { since: 0 }
+    }
 
     for (sample, field) in [
         (Changing::Limit(WrongDefault { limit: None }), "limit"),
         (Changing::Total(WriteOnly { total: Some(String::new()) }), "total"),
-        (Changing::Variant(Untagged::Second(plain(1))), "value"),
+        (Changing::Trace(Traced { trace: Some(1) }), "trace"),
+        (Changing::Cache(Cached { cache: Activity::Busy { job: 1 } }), "cache.job"),
+        (Changing::Flat(Flat { inner: Traced { trace: Some(1) } }), ""),
     ] {
         let mut cluster = AppCluster::new(1, table(0, Some(sample.clone())));
         cluster.apply(n(1), &Vec::new());
         assert!(cluster.take_snapshot(n(1)));
 
-        let words = format!("the field `records.{field}` comes back changed");
+        let words = format!("the field `{}` comes back changed", format!("records.{field}").trim_end_matches('.'));
         assert_eq!(cluster.logged(n(1)).matches(&words).count(), 1);
+
+        // Within a flattened type, serde does not say which fields it omits.
+        let restarted = cluster.restart_as(table(0, Some(sample.clone()))).unwrap();
+        let is_flat = matches!(sample, Changing::Flat(_));
+        assert!(is_flat || !restarted.logged(n(1)).contains("dropping"), "{sample:?}");
+
+        // Only the author knows whether the change matters.
+        let new_command = |_| Typed::<Table<Changing>>::encode(&Vec::new()).unwrap();
+        let violation = check(0..1, move |_| Typed::new(table(0, Some(sample.clone()))()), new_command).unwrap_err();
+        violation.recording.iter().for_each(|page| std::fs::remove_file(page).unwrap());
+        assert_eq!(violation.kind, ViolationKind::Snapshot);
     }
 }
 

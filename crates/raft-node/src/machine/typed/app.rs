@@ -16,8 +16,8 @@ use crate::machine::feature_levels::FeatureLevels;
 /// Commands, replies and state are stored as MessagePack, with the names of their fields and variants. As in JSON,
 /// `Some(None)` and `Some(())` are decoded as `None`.
 ///
-/// Each snapshot is read back before it replaces the log. If it cannot be decoded or loses such a `Some`, the node names the field
-/// in [`SnapshotNotTaken`](crate::cluster::NodeEvent::SnapshotNotTaken), and keeps its log. Any other change gets a
+/// Each snapshot is read back before it replaces the log. If it cannot be decoded, or loses a field or such a `Some`, the node names
+/// the field in [`SnapshotNotTaken`](crate::cluster::NodeEvent::SnapshotNotTaken), and keeps its log. Any other change gets a
 /// [warning](crate::cluster::NodeEvent::StateChanges).
 ///
 /// # Versions

@@ -24,6 +24,12 @@ struct Field {
     sum: u64,
     /// How many `Some` within it are encoded like `None`.
     empty_somes: u64,
+    /// How many structs are in it, apart from those in its children.
+    records: u64,
+    /// How many records have this field, whether they write it or not.
+    owners: u64,
+    /// Whether `skip_serializing_if` has left it out of some record.
+    is_omitted: bool,
     children: Vec<(&'static str, FieldNumber)>,
 }
 
@@ -52,12 +58,47 @@ impl FieldSums {
         if let Some(field) = self.0.get_mut(field.0) {
             field.sum = field.sum.wrapping_add(hash);
             field.empty_somes += empty_somes;
+            field.owners += 1;
         }
+    }
+
+    pub(super) fn note_record(&mut self, field: FieldNumber) {
+        if let Some(field) = self.0.get_mut(field.0) {
+            field.records += 1;
+        }
+    }
+
+    pub(super) fn note_omitted(&mut self, parent: FieldNumber, name: &'static str) {
+        if let Some(field) = self.enter(parent, name).and_then(|field| self.0.get_mut(field.0)) {
+            field.owners += 1;
+            field.is_omitted = true;
+        }
+    }
+
+    /// Whether the value has the field at `path`, and has left it out. The path may also have variants and the keys of maps.
+    pub(super) fn omits(&self, path: &[&str]) -> bool {
+        let Some((name, outer)) = path.split_last() else { return false };
+
+        let parent = outer.iter().fold(ROOT, |parent, name| self.child(parent, name).unwrap_or(parent));
+        self.field(parent, name).is_some_and(|field| field.is_omitted)
+    }
+
+    /// Whether `copy` has all records of some field, and fewer of them have one of their fields. Those are of another type then.
+    pub(super) fn has_narrower_records(&self, copy: &Self) -> bool {
+        let copied: BTreeMap<u64, &Field> = copy.0.iter().map(|field| (field.place, field)).collect();
+        let has_lost_owners = |field: &Field| copied.get(&field.place).map_or(0, |copy| copy.owners) < field.owners;
+
+        self.0.iter().any(|parent| {
+            let has_all_records = copied.get(&parent.place).is_some_and(|copy| copy.records >= parent.records);
+            let mut children = parent.children.iter().filter_map(|(_, child)| self.0.get(child.0));
+            has_all_records && children.any(has_lost_owners)
+        })
     }
 
     /// Names the innermost field in which the two values differ, if they do.
     pub(crate) fn difference(&self, other: &Self) -> Option<String> {
-        self.innermost(other, |ours, theirs| ours.map(|field| field.sum) != theirs.map(|field| field.sum))
+        let sum = |field: Option<&Field>| field.map_or(0, |field| field.sum);
+        self.innermost(other, |ours, theirs| sum(ours) != sum(theirs))
     }
 
     /// Names the innermost field that has a `Some` which is `None` in `copy`, if there is one.
@@ -112,7 +153,9 @@ impl FieldSums {
 /// The sum of each field by its place; `None` if it varies.
 fn steady_sums(samples: impl Iterator<Item = FieldSums>) -> BTreeMap<u64, Option<u64>> {
     let mut sums = BTreeMap::new();
-    for field in samples.flat_map(|sample| sample.0) {
+
+    // A field that is always omitted counts as missing.
+    for field in samples.flat_map(|sample| sample.0).filter(|field| field.sum != 0) {
         sums.entry(field.place).or_insert(Some(field.sum)).take_if(|sum| *sum != field.sum);
     }
     sums

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::field_sums::FieldSums;
 use super::sessions::StoredSession;
 use super::state_hash::MAX_DEPTH;
-use super::{format, state_hash};
+use super::{dropped_fields, format, state_hash};
 use crate::machine::any_typed::{Product, ReadBack, Readable, Task};
 use crate::machine::panics::caught;
 
@@ -45,10 +45,20 @@ pub(super) fn encode<A: Serialize + DeserializeOwned + 'static>(header: &Snapsho
     })
 }
 
-/// Any other change may be meant, or may be none: equal values can have different encodings.
+/// Fails if the copy has lost data. Any other change may be meant, or may be none: equal values can have different encodings.
 fn read_back<A: Serialize + DeserializeOwned>(bytes: Bytes, original: &FieldSums) -> ReadBack {
     let (_, state) = split(&bytes)?;
-    let copy = state_hash::by_field(&format::decode::<A>(state)?);
+    let app = format::decode::<A>(state)?;
+    let copy = state_hash::by_field(&app);
+
+    // The search takes long, and a state that survives hardly ever needs it.
+    if original.has_narrower_records(&copy)
+        && let Some(path) = dropped_fields::find(state, &app).first()
+    {
+        return Err(format!(
+            "the field `{path}` is lost, as its record comes back as another type, such as an earlier variant of an untagged enum"
+        ));
+    }
 
     match original.lost_some(&copy) {
         Some(field) => Err(format!("{field} has a `Some` that comes back as `None`")),

@@ -130,6 +130,14 @@ impl<'a> Hasher<'a> {
     fn parts(self, tag: &str) -> Result<Parts<'a>, NoHash> {
         Ok(Parts { hasher: self, sum: self.bytes(tag.as_bytes())?, key: 0 })
     }
+
+    /// Begins a value with named fields.
+    fn record(self, tag: &str) -> Result<Parts<'a>, NoHash> {
+        if let Some(field) = self.field {
+            self.walk.fields.borrow_mut().note_record(field);
+        }
+        self.parts(tag)
+    }
 }
 
 fn pair(first: u64, second: u64) -> u64 {
@@ -248,7 +256,7 @@ impl<'a> Serializer for Hasher<'a> {
     }
 
     fn serialize_struct(self, _: &'static str, _: usize) -> Result<Parts<'a>, NoHash> {
-        self.parts("")
+        self.record("")
     }
 
     fn serialize_struct_variant(
@@ -258,7 +266,7 @@ impl<'a> Serializer for Hasher<'a> {
         variant: &'static str,
         _: usize,
     ) -> Result<Parts<'a>, NoHash> {
-        self.parts(variant)
+        self.record(variant)
     }
 
     /// As in MessagePack, so that the hash covers what a snapshot holds.
@@ -315,6 +323,13 @@ macro_rules! parts {
             fn $method<T: Serialize + ?Sized>(&mut self, $($name: &'static str,)? value: &T) -> Result<(), NoHash> {
                 self.$add($($name,)? value)
             }
+
+            $(fn skip_field(&mut self, $name: &'static str) -> Result<(), NoHash> {
+                if let Some(parent) = self.hasher.field {
+                    self.hasher.walk.fields.borrow_mut().note_omitted(parent, $name);
+                }
+                Ok(())
+            })?
 
             fn end(self) -> Hashed {
                 Ok(self.sum)
