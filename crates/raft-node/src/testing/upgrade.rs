@@ -32,7 +32,7 @@ const MAX_PAUSE_NS: u64 = 10_000_000_000;
 /// for [`check`](super::check). While the cluster is at the level of `Old`:
 /// - each version must understand the commands, replies and snapshots of the other;
 /// - both must give the same replies;
-/// - the state must not depend on when a node is upgraded or rolled back.
+/// - the state, including the order of its lists, must not depend on when a node is upgraded or rolled back.
 ///
 /// Then the level rises, and all commands of `New` are applied.
 ///
@@ -106,13 +106,22 @@ impl<Old: App, New: App> Rehearsal<'_, Old, New> {
     /// Encodes a command. Unless it waits for the new level, the old version must understand all of it.
     fn vet(&self, command: &New::Command) -> Result<Bytes, String> {
         let entry = encode::<New>(command)?;
-        if New::level_of(command) > self.old.level {
+        let level = New::level_of(command);
+
+        if level > self.new.steady.feature_levels().supported {
+            return Err(format!(
+                "the command {} needs level {level}, so it would never be applied. Return that level from `App::feature_levels`",
+                shown(&entry)
+            ));
+        }
+        if level > self.old.level {
             return Ok(entry);
         }
 
         // If the old version cannot decode it at all, applying it shows that.
         let body = encode_checked::<New>(command).map_err(|error| error.to_string())?;
-        match self.old.steady.echo(&body).ok().and_then(|echo| echo::loss::<New::Command>(&body, &echo)) {
+        match self.old.steady.echo(&body).ok().and_then(|echo| echo::loss_with_list_order::<New::Command>(&body, &echo))
+        {
             Some(field) => Err(format!(
                 "the command {} needs {field}, which the old version loses. Return the new level from `App::level_of`",
                 shown(&entry)
@@ -236,7 +245,9 @@ impl<'a, A: App> Version<'a, A> {
     fn compare(&self, origin: &str) -> Result<(), String> {
         // What no snapshot keeps does not count.
         let steady = format::encode(self.steady.app())?;
-        let Some(field) = echo::loss::<A>(&steady, &format::encode(self.restarted.app())?) else { return Ok(()) };
+        let Some(field) = echo::loss_with_list_order::<A>(&steady, &format::encode(self.restarted.app())?) else {
+            return Ok(());
+        };
 
         Err(format!(
             "two nodes of {} differ in {field} if one has applied the whole log, and the other has started from {origin}. \

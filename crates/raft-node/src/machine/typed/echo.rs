@@ -24,11 +24,20 @@ pub(crate) fn of<T: Serialize + DeserializeOwned>(command: &[u8]) -> Result<Vec<
 
 /// Names what `echo` has lost of `command`, if anything.
 pub(crate) fn loss<T: Serialize + DeserializeOwned>(command: &[u8], echo: &[u8]) -> Option<String> {
+    loss_by::<T>(state_hash::by_field, command, echo)
+}
+
+/// The same for tests, where the order of a list counts too.
+pub(crate) fn loss_with_list_order<T: Serialize + DeserializeOwned>(command: &[u8], echo: &[u8]) -> Option<String> {
+    loss_by::<T>(state_hash::by_field_with_list_order, command, echo)
+}
+
+fn loss_by<T: DeserializeOwned>(sums: fn(&T) -> FieldSums, command: &[u8], echo: &[u8]) -> Option<String> {
     if command == echo {
         return None;
     }
 
-    let meaning = |bytes| format::decode::<T>(bytes).map(|value| state_hash::by_field(&value));
+    let meaning = |bytes| format::decode::<T>(bytes).map(|value| sums(&value));
     let field = match meaning(echo) {
         Ok(understood) => meaning(command).ok()?.difference(&understood)?,
         Err(error) => return Some(format!("a value ({error})")),

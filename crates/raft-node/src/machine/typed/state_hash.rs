@@ -39,13 +39,13 @@ pub(crate) fn by_field(value: &impl Serialize) -> FieldSums {
     by_field_unless_too_deep(value).unwrap_or_else(FieldSums::new)
 }
 
-pub(super) fn by_field_unless_too_deep(value: &impl Serialize) -> Option<FieldSums> {
-    let walk = Walk::new();
-    let hash = walk.hash(value, Some(ROOT));
+/// Stricter, and for tests, like [`with_list_order`].
+pub(super) fn by_field_with_list_order(value: &impl Serialize) -> FieldSums {
+    Walk { does_order_count: true, ..Walk::new() }.sums(value).unwrap_or_else(FieldSums::new)
+}
 
-    let mut fields = walk.fields.into_inner();
-    fields.add(ROOT, hash.unwrap_or_default(), walk.empty_somes.get());
-    (!walk.is_too_deep.get()).then_some(fields)
+pub(super) fn by_field_unless_too_deep(value: &impl Serialize) -> Option<FieldSums> {
+    Walk::new().sums(value)
 }
 
 /// What all parts of a value share while it is hashed.
@@ -71,6 +71,14 @@ impl Walk {
 
     fn hash(&self, value: &impl Serialize, field: Option<FieldNumber>) -> Option<u64> {
         Hasher { walk: self, field, is_list: false, depth: 0 }.value(value).ok()
+    }
+
+    fn sums(self, value: &impl Serialize) -> Option<FieldSums> {
+        let hash = self.hash(value, Some(ROOT));
+
+        let mut fields = self.fields.into_inner();
+        fields.add(ROOT, hash.unwrap_or_default(), self.empty_somes.get());
+        (!self.is_too_deep.get()).then_some(fields)
     }
 }
 
