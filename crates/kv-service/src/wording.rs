@@ -7,6 +7,14 @@ pub(crate) const FOR_OPERATORS: &[(&str, &str)] = &[
     ("`FeatureLevels::held_at`", "--max-feature-level"),
     ("`MemberRequest::Add`", "`raftctl member add ID=HOST:PORT`"),
     ("`recover`", "`raftd recover`"),
+    (
+        "check that its program has not changed without a new feature level, and that `apply` is deterministic",
+        "test this machine's RAM",
+    ),
+    (
+        "check that their program has not changed without a new feature level, and that `apply` is deterministic",
+        "test the RAM of these machines",
+    ),
     ("check that `apply` is deterministic, then test", "test"),
     ("check that `apply` is deterministic", "find the wrong state with `raftd replay --diff`"),
 ];

@@ -110,6 +110,7 @@ const fn is_warning(event: &NodeEvent) -> bool {
         | NodeEvent::Quarantined { .. }
         | NodeEvent::StateLost { .. }
         | NodeEvent::FieldDropped { .. }
+        | NodeEvent::VersionsDiffer { .. }
         | NodeEvent::StateChanges { .. }
         | NodeEvent::LeaderLags { .. }
         | NodeEvent::CannotServe(_)

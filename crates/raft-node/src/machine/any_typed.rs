@@ -24,8 +24,14 @@ pub trait AnyTyped {
     /// Notes that another version may have written the entries up to `last`.
     fn note_replay(&mut self, last: LogIndex);
 
+    /// Notes that a peer supports a higher feature level.
+    fn note_later_version(&mut self);
+
     /// Takes the paths of the unknown fields that it has dropped from its snapshot or from commands.
     fn take_dropped_fields(&mut self) -> Vec<String>;
+
+    /// The path of a field that only one of this version and the snapshot that it was restored from has.
+    fn unshared_field(&self) -> Option<String>;
 
     /// For tests: a hash of the state in which the order of lists counts.
     fn fingerprint(&self) -> Option<u128>;

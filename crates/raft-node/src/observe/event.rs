@@ -306,6 +306,13 @@ pub enum NodeEvent {
         /// Names the field, in words.
         what: String,
     },
+    /// This server was quarantined because it runs another version of an [`App`](crate::App) than its leader, with the same
+    /// feature level.
+    #[non_exhaustive]
+    VersionsDiffer {
+        /// A field of the state that only one of the versions has.
+        path: String,
+    },
 }
 
 /// How far a member has come that is behind its leader.
@@ -383,7 +390,8 @@ impl std::fmt::Display for NodeEvent {
             Self::Quarantined { index } => write!(
                 f,
                 "ALARM: this node's state at {index} diverges from the majority: quarantined, serving no reads until the leader's \
-                 snapshot has replaced it; check that `apply` is deterministic, then test this machine's RAM"
+                 snapshot has replaced it; check that its program has not changed without a new feature level, and that `apply` \
+                 is deterministic"
             ),
             Self::Unsound { last, reason } => write!(
                 f,
@@ -394,8 +402,8 @@ impl std::fmt::Display for NodeEvent {
             Self::Diverged { index, servers } => {
                 write!(
                     f,
-                    "ALARM: the state of {servers:?} at {index} diverges from the majority; check that `apply` is deterministic, then \
-                     test the RAM of these machines"
+                    "ALARM: the state of {servers:?} at {index} diverges from the majority; check that their program has not \
+                     changed without a new feature level, and that `apply` is deterministic"
                 )
             }
             Self::StatesDiffer { index, hashes } => write_differing_states(f, *index, hashes),
@@ -428,6 +436,7 @@ impl std::fmt::Display for NodeEvent {
             }
             Self::StateChanges { what } => write_changing_state(f, what),
             Self::FieldDropped { path } => write_dropped_field(f, path),
+            Self::VersionsDiffer { path } => write_differing_versions(f, path),
             Self::CannotServe(trouble) => write!(f, "cannot serve clients: {trouble}"),
             Self::ServesAgain => f.write_str("serving clients again"),
             Self::Overloaded { waited } => write!(
@@ -459,6 +468,15 @@ fn write_dropped_field(f: &mut std::fmt::Formatter<'_>, path: &str) -> std::fmt:
         f,
         "dropping the data in the field `{path}`, which this version of the program does not know; that is harmless if \
          the field is removed on purpose, or is new and at its default; otherwise start the other version before this node takes a snapshot"
+    )
+}
+
+fn write_differing_versions(f: &mut std::fmt::Formatter<'_>, path: &str) -> std::fmt::Result {
+    write!(
+        f,
+        "ALARM: only one of this node and its leader has the field `{path}`, so they run two versions of the program with the \
+         same feature level, and the quarantine will repeat; roll back, and give the new version a higher level in \
+         `App::feature_levels`"
     )
 }
 

@@ -75,6 +75,7 @@ impl<Old: App, New: App> Rehearsal<'_, Old, New> {
         old_command: &mut impl FnMut(u64) -> Old::Command,
         new_command: &mut impl FnMut(u64) -> New::Command,
     ) -> Result<(), String> {
+        self.old.steady.note_later_version();
         self.new.steady.note_replay(LogIndex(u64::MAX));
         self.swap_versions()?;
 

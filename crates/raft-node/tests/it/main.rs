@@ -17,7 +17,7 @@
 //! - `messages`: the encoding of messages between nodes (rule 11), and the rejection of invalid ones.
 //! - `node`, `connections`, `embedding`: `Node` with threads, sockets and files.
 //! - `typed`, `durable`, `durable_node`, `leadership`, `backup`, `traps`: what a program builds on a node.
-//! - `sound_programs`, `shapes`, `upgrades`, `rehearsals`, `loans`, `service_life`: an app through its types, versions, sizes and accidents; `apps` is their cluster.
+//! - `sound_programs`, `shapes`, `upgrades`, `dropped_fields`, `rehearsals`, `loans`, `service_life`: an app through its types, versions, sizes and accidents; `apps` is their cluster.
 //! - `released_driver`: a driver that was written for an earlier release works as it did.
 //! - `test_cluster`: it finds the bugs that are planted in a machine.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test that fails may panic")]
@@ -41,6 +41,7 @@ mod connections;
 mod copied_disks;
 mod disk_full;
 mod disk_stalls;
+mod dropped_fields;
 mod durable;
 mod durable_node;
 mod embedding;

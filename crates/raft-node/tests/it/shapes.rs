@@ -220,8 +220,9 @@ fn these_changes_are_refused() {
 #[test]
 fn a_field_that_is_removed_or_renamed_gets_a_warning_and_fails_the_rehearsal() {
     shapes! {
-        enum Old { A(User), B(User), C(User), D(Tagged<User>), E(Flat<User>), F(Untagged<u8, User>), G(BTreeMap<u8, User>), H(Plain<User>), I(User, User) }
-        enum New { A(Removed), B(Renamed), C(Moved), D(Tagged<Renamed>), E(Flat<Renamed>), F(Untagged<u8, Renamed>), G(BTreeMap<u8, Renamed>), H(Holder), I(User, Renamed) }
+        enum Old { A(User), B(User), C(User), D(Tagged<User>), E(Flat<User>), F(Untagged<u8, User>), G(BTreeMap<u8, User>), H(Plain<User>), I(User, User), J(User) }
+        enum New { A(Removed), B(Renamed), C(Moved), D(Tagged<Renamed>), E(Flat<Renamed>), F(Untagged<u8, Renamed>), G(BTreeMap<u8, Renamed>), H(Holder), I(User, Renamed), J(AsLong) }
+        struct AsLong { id: u16, post: Option<u8> }
     }
 
     for record in [
@@ -234,6 +235,7 @@ fn a_field_that_is_removed_or_renamed_gets_a_warning_and_fails_the_rehearsal() {
         Old::G([(1, USER), (2, USER)].into()),
         Old::H(plain(USER)),
         Old::I(User { mail: Some(2), ..USER }, USER),
+        Old::J(USER),
     ] {
         assert!(matches!(upgraded::<_, New>(record.clone(), ""), Some((_, true))), "{record:?}");
 

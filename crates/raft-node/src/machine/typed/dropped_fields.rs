@@ -8,10 +8,13 @@
 //! That also holds for a field with `skip_deserializing`, which this version has written itself. It is told apart because the
 //! decoded value omits it by name, or because all that surrounds it is ignored too.
 
+use std::marker::PhantomData;
+
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
+use super::field_sums::FieldSums;
 use super::message_pack::Value;
 use super::{format, state_hash};
 
@@ -20,41 +23,98 @@ const NONSENSE: [u8; 3] = [0xd4, 0x7f, 0];
 /// Each suspect costs up to two more decodings.
 const MAX_SUSPECTS: usize = 16;
 
-/// Returns the paths of the fields with data that `decoded` has lost from `bytes`.
-pub(super) fn find<T: Serialize + DeserializeOwned>(mut bytes: &[u8], decoded: &T) -> Vec<String> {
+/// Which of the unknown fields are searched for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Wanted {
+    WithData,
+    Any,
+}
+
+/// A value that has other fields than the bytes which it is decoded from.
+pub(super) struct Difference<'a, T> {
+    decoded: PhantomData<T>,
+    stored: Value<'a>,
+    again: Vec<u8>,
+    /// The sorted fields of `stored`.
+    before: Vec<(u64, u64)>,
+    /// Those of `again`.
+    kept: Vec<(u64, u64)>,
+    known: FieldSums,
+}
+
+/// Returns the paths of the fields that `decoded` has lost from `bytes`.
+pub(super) fn find<T: Serialize + DeserializeOwned>(bytes: &[u8], decoded: &T, wanted: Wanted) -> Vec<String> {
+    compare(bytes, decoded).map(|difference| difference.dropped(wanted)).unwrap_or_default()
+}
+
+/// `None` if `decoded` has the same fields as `bytes`.
+pub(super) fn compare<'a, T: Serialize>(mut bytes: &'a [u8], decoded: &T) -> Option<Difference<'a, T>> {
     if format::begins_with(bytes, decoded) {
-        return Vec::new();
+        return None;
     }
-    let (Some(stored), Ok(again)) = (Value::take(&mut bytes), format::encode(decoded)) else { return Vec::new() };
+    let stored = Value::take(&mut bytes)?;
+    let again = format::encode(decoded).ok()?;
 
     let before = sorted_fields(stored);
     let kept = sorted_fields(Value(&again));
     if before.iter().map(|(place, _)| place).eq(kept.iter().map(|(place, _)| place)) {
-        return Vec::new();
+        return None;
     }
 
-    let known = state_hash::by_field(decoded);
-    let mut suspects = Vec::new();
-    let mut dropped: Vec<Vec<&str>> = Vec::new();
-    visit_fields(stored, 0, &mut Vec::new(), &mut |Field { place, path, value, record }| {
-        // Another variant may have a field of the same name.
-        let has_vanished = !value.is_empty()
-            && kept.binary_search(&(place, xxh3_64(value.0))).is_err()
-            && count_at(&kept, place) < count_at(&before, place);
+    Some(Difference { decoded: PhantomData, stored, again, before, kept, known: state_hash::by_field(decoded) })
+}
 
-        // One record speaks for all of its collection.
-        let kind = (path.len(), path.last().copied());
-        let is_new = || !suspects.contains(&kind) && !dropped.iter().any(|outer| path.starts_with(outer));
+impl<T: DeserializeOwned> Difference<'_, T> {
+    /// The paths of the stored fields that the type does not know.
+    pub(super) fn dropped(&self, wanted: Wanted) -> Vec<String> {
+        let Self { stored, before, kept, known, .. } = self;
+        let mut suspects = Vec::new();
+        let mut dropped: Vec<Vec<&str>> = Vec::new();
+        let mut unread: Vec<Vec<&str>> = Vec::new();
 
-        if has_vanished && suspects.len() < MAX_SUSPECTS && is_new() && !known.omits(path) {
+        visit_fields(*stored, 0, &mut Vec::new(), &mut |Field { place, path, value, record }| {
+            // Another variant may have a field of the same name.
+            let has_vanished = (wanted == Wanted::Any || !value.is_empty())
+                && kept.binary_search(&(place, xxh3_64(value.0))).is_err()
+                && count_at(kept, place) < count_at(before, place);
+            if !has_vanished || suspects.len() == MAX_SUSPECTS {
+                return;
+            }
+
+            // One record speaks for all of its collection.
+            let kind = (path.len(), path.last().copied());
+            let is_decided = dropped.iter().chain(&unread).any(|outer| path.starts_with(outer));
+            if is_decided || suspects.contains(&kind) || known.omits(path) {
+                return;
+            }
             suspects.push(kind);
 
-            let is_unknown = is_ignored::<T>(stored, value) && !is_ignored::<T>(stored, record);
-            dropped.extend(is_unknown.then(|| path.to_vec()));
-        }
-    });
+            if !is_ignored::<T>(*stored, value) {
+                return;
+            }
+            if is_ignored::<T>(*stored, record) {
+                unread.extend(path.split_last().map(|(_, outer)| outer.to_vec()));
+            } else {
+                dropped.push(path.to_vec());
+            }
+        });
 
-    dropped.iter().map(|path| format::printable(&path.join("."))).collect()
+        dropped.iter().map(|path| format::printable(&path.join("."))).collect()
+    }
+
+    /// The path of a field that is only stored, or only in the value. It may be empty, an alias or retired.
+    pub(super) fn unshared(&self) -> Option<String> {
+        let mut found = None;
+
+        for (whole, other) in [(Value(&self.again), &self.before), (self.stored, &self.kept)] {
+            visit_fields(whole, 0, &mut Vec::new(), &mut |Field { place, path, .. }| {
+                if found.is_none() && count_at(other, place) == 0 && !self.known.omits(path) {
+                    found = Some(format::printable(&path.join(".")));
+                }
+            });
+        }
+        found
+    }
 }
 
 /// Hashes of the place and the value of each field.

@@ -144,6 +144,12 @@ pub(super) fn begins_with(bytes: &[u8], value: &impl Serialize) -> bool {
     rmp_serde::encode::write_named(&mut Expected(bytes), value).is_ok()
 }
 
+/// Whether `value` would be encoded with more or fewer bytes. That takes neither memory nor a look at its texts.
+pub(super) fn has_other_length(bytes: &[u8], value: &impl Serialize) -> bool {
+    let mut counter = Counter(0);
+    rmp_serde::encode::write_named(&mut counter, value).is_ok() && counter.0 != bytes.len()
+}
+
 pub(super) fn is_nil(value: &impl Serialize) -> bool {
     begins_with(&[rmp::Marker::Null.to_u8()], value)
 }
@@ -160,6 +166,26 @@ impl Write for Expected<'_> {
     #[inline]
     fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
         self.0 = self.0.strip_prefix(bytes).ok_or(io::ErrorKind::InvalidData)?;
+        Ok(())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+/// Counts the bytes that are written.
+struct Counter(usize);
+
+impl Write for Counter {
+    #[inline]
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.write_all(bytes).map(|()| bytes.len())
+    }
+
+    #[inline]
+    fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.0 += bytes.len();
         Ok(())
     }
 

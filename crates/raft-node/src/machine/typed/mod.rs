@@ -6,7 +6,7 @@
 //! | `format`, `message_pack` | commands and replies as bytes, and a walk through those |
 //! | `snapshot` | snapshots, and how they are read back |
 //! | `sessions` | the replicas' table of applied requests |
-//! | `echo`, `dropped_fields` | what one version of the program loses from the values of another |
+//! | `echo`, `dropped_fields`, `losses` | what one version of the program loses from the values of another |
 //! | `state_hash`, `field_sums` | the hash of a serde value, and where two values differ |
 //! | `error` | why a call has no reply |
 
@@ -16,6 +16,7 @@ pub(crate) mod echo;
 mod error;
 mod field_sums;
 pub(crate) mod format;
+mod losses;
 mod message_pack;
 mod sessions;
 mod snapshot;
@@ -31,6 +32,7 @@ pub use self::error::CallError;
 pub use self::format::EncodedReply;
 pub(crate) use self::format::describe;
 use self::format::{Envelope, Outcome, Request};
+use self::losses::Losses;
 use self::sessions::{Admission, Sessions};
 use self::snapshot::SnapshotHeader;
 use crate::machine::any_typed::{AnyTyped, Product, Purpose, Returned, STACK_BYTES, Task};
@@ -41,8 +43,6 @@ use crate::machine::panics::{CURE, caught};
 use crate::machine::{Need, RestoreError, StateMachine};
 
 const NOT_LENT: &str = "a node applies and reads nothing while the app is lent";
-/// The most dropped fields that are reported. The keys of a map can give one field many paths.
-const MAX_DROPPED_FIELDS: usize = 32;
 
 /// Runs an [`App`]. Start a [`Node`](crate::Node) with it, and send commands with [`Handle::call`](crate::Handle::call).
 #[derive(Debug)]
@@ -57,10 +57,7 @@ pub struct Typed<A> {
 
     // These are not a part of the replicated state.
     need: Option<Need>,
-    /// The end of the log at the start.
-    replay_end: LogIndex,
-    dropped_fields: Vec<String>,
-    reported_fields: usize,
+    losses: Losses,
 }
 
 impl<A: Default> Default for Typed<A> {
@@ -78,9 +75,7 @@ impl<A> Typed<A> {
             applied: LogIndex(0),
             level: 0,
             need: None,
-            replay_end: LogIndex(0),
-            dropped_fields: Vec::new(),
-            reported_fields: 0,
+            losses: Losses::default(),
         }
     }
 
@@ -146,11 +141,8 @@ impl<A: App> Typed<A> {
             )
         })?;
 
-        // Any other command is from this version, or has been vetted by it.
         let is_upgrade = entry.level < self.feature_levels().supported;
-        if is_upgrade || index <= self.replay_end || body.ends_with(&format::UNVETTED) {
-            self.note_dropped_fields(body, &command);
-        }
+        self.losses.check_command(index, is_upgrade, body, &command);
 
         self.revision += 1;
         let app = self.app.as_mut().expect(NOT_LENT);
@@ -160,28 +152,19 @@ impl<A: App> Typed<A> {
         })
     }
 
-    #[cold]
-    fn note_dropped_fields(&mut self, body: &[u8], command: &A::Command) {
-        for path in caught(|| dropped_fields::find(body, command)).unwrap_or_default() {
-            if self.dropped_fields.len() < MAX_DROPPED_FIELDS && !self.dropped_fields.contains(&path) {
-                self.dropped_fields.push(path);
-            }
-        }
-    }
-
     fn snapshot_header(&self) -> SnapshotHeader {
         SnapshotHeader { revision: self.revision, applied: self.applied.0, sessions: self.sessions.to_stored() }
     }
 }
 
-/// Decodes a state, and returns the paths of the fields that are dropped.
+/// Decodes a state, and returns what it has lost.
 ///
 /// It has been read back on a large stack, and the thread that starts a node may have a small one.
-fn decode_state<A: App>(bytes: &[u8]) -> Result<(A, Vec<String>), String> {
+fn decode_state<A: App>(bytes: &[u8]) -> Result<(A, Losses), String> {
     let decode = || {
         let app = format::decode(bytes)?;
-        let dropped = caught(|| dropped_fields::find(bytes, &app)).unwrap_or_default();
-        Ok((app, dropped))
+        let losses = Losses::of_snapshot(bytes, &app);
+        Ok((app, losses))
     };
 
     let thread = std::thread::Builder::new().name("raft-restore".to_owned()).stack_size(STACK_BYTES);
@@ -284,16 +267,10 @@ impl<A: App> StateMachine for Typed<A> {
         chunks.for_each(|chunk| bytes.extend_from_slice(&chunk));
 
         let (header, state) = snapshot::split(&bytes).map_err(RestoreError::unreadable)?;
-        let (app, dropped_fields) = decode_state(state).map_err(RestoreError::unreadable)?;
+        let (app, losses) = decode_state(state).map_err(RestoreError::unreadable)?;
 
         let sessions = Sessions::from_stored(header.sessions);
-        Ok(Self {
-            sessions,
-            revision: header.revision,
-            applied: LogIndex(header.applied),
-            dropped_fields,
-            ..Self::new(app)
-        })
+        Ok(Self { sessions, revision: header.revision, applied: LogIndex(header.applied), losses, ..Self::new(app) })
     }
 }
 
@@ -331,12 +308,19 @@ impl<A: App> AnyTyped for Typed<A> {
     }
 
     fn note_replay(&mut self, last: LogIndex) {
-        self.replay_end = last;
+        self.losses.replay_end = last;
+    }
+
+    fn note_later_version(&mut self) {
+        self.losses.has_later_peer = true;
     }
 
     fn take_dropped_fields(&mut self) -> Vec<String> {
-        let reported = std::mem::replace(&mut self.reported_fields, self.dropped_fields.len());
-        self.dropped_fields.iter().skip(reported).cloned().collect()
+        self.losses.take_paths()
+    }
+
+    fn unshared_field(&self) -> Option<String> {
+        self.losses.unshared_field.clone()
     }
 
     fn fingerprint(&self) -> Option<u128> {

@@ -7,10 +7,11 @@ use bytes::Bytes;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use super::dropped_fields::{self, Wanted};
 use super::field_sums::FieldSums;
 use super::sessions::StoredSession;
 use super::state_hash::MAX_DEPTH;
-use super::{dropped_fields, format, state_hash};
+use super::{format, state_hash};
 use crate::machine::any_typed::{Product, ReadBack, Readable, Task};
 use crate::machine::panics::caught;
 
@@ -53,7 +54,7 @@ fn read_back<A: Serialize + DeserializeOwned>(bytes: Bytes, original: &FieldSums
 
     // The search takes long, and a state that survives hardly ever needs it.
     if original.has_narrower_records(&copy)
-        && let Some(path) = dropped_fields::find(state, &app).first()
+        && let Some(path) = dropped_fields::find(state, &app, Wanted::WithData).first()
     {
         return Err(format!(
             "the field `{path}` is lost, as its record comes back as another type, such as an earlier variant of an untagged enum"

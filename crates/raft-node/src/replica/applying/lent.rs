@@ -63,10 +63,6 @@ impl<M: StateMachine> Runner<M> for Lent<M> {
 
     /// Begins the loan that is due, if any.
     fn advance(&mut self, parts: &mut Parts<'_, M>) {
-        for path in typed(parts.machine).take_dropped_fields() {
-            parts.shared.events.push(NodeEvent::FieldDropped { path });
-        }
-
         let shared = &*parts.shared;
         if shared.lent_since.is_some() || matches!(parts.machine.need(), Some(Need::Stop(_))) {
             return;

@@ -7,6 +7,7 @@
 //! | `entries` | applying committed entries, and lease reads |
 //! | `comparison` | when states are compared, and the quarantine |
 //! | `snapshots` | what becomes of snapshots, and restoring a leader's |
+//! | `versions` | the fields that another version of a typed machine has written |
 //!
 //! Only this file knows which runners there are.
 
@@ -16,6 +17,7 @@ mod entries;
 mod lent;
 mod runner;
 mod snapshots;
+mod versions;
 
 use bytes::Bytes;
 
@@ -91,6 +93,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     pub(super) fn advance_machine(&mut self) {
+        self.report_dropped_fields();
         self.run(|runner, parts| runner.advance(parts));
         self.settle();
     }

@@ -159,6 +159,7 @@ impl<M: StateMachine, W> Replica<M, W> {
 
         if std::mem::take(&mut self.shared.is_quarantined) {
             self.shared.events.push(NodeEvent::Healed { last });
+            self.explain_quarantine();
         }
     }
 }

@@ -34,6 +34,8 @@ pub(super) struct Levels {
     accepts_plaintext: bool,
     /// The announcement of the latest known incarnation on each disk.
     announced: BTreeMap<(NodeId, DiskId), (Incarnation, Announcement)>,
+    /// The highest level that any process has announced.
+    highest: u32,
     /// The disks of the latest configuration.
     members: BTreeSet<(NodeId, DiskId)>,
     /// The members that are dialled although they were below the level, until they announce themselves again.
@@ -175,6 +177,7 @@ impl Membership {
             return;
         }
         self.levels.announced.insert((id, disk), (incarnation, announced));
+        self.levels.highest = self.levels.highest.max(announced.feature_level);
         // This may allow a link, or forbid one.
         self.note_change();
         let level = shared.feature_level();
@@ -280,6 +283,11 @@ impl Membership {
     /// The members that run another version of the program, or may.
     pub(in crate::replica) fn other_versions(&self, shared: &Shared) -> BTreeSet<NodeId> {
         self.unknown_or(shared, |announced| announced.feature_level != self.levels.own.supported)
+    }
+
+    /// Whether a process has announced a higher level than this server supports, even if it is rolled back by now.
+    pub(in crate::replica) const fn has_met_later_version(&self) -> bool {
+        self.levels.highest > self.levels.own.supported
     }
 
     /// The members that run an earlier version and can vet a command, or may.

@@ -64,6 +64,7 @@ impl Guard {
             | NodeEvent::EntriesBlocked { .. }
             | NodeEvent::LeaderLags { .. }
             | NodeEvent::FieldDropped { .. }
+            | NodeEvent::VersionsDiffer { .. }
             | NodeEvent::StateChanges { .. }
             | NodeEvent::CannotServe(_)
             | NodeEvent::ServesAgain
