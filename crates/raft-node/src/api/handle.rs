@@ -298,13 +298,12 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
 
     /// Subscribes to the node's events: elections, step-downs, rejections, each with its reason. The stream ends with
     /// the node. A subscriber that lags more than 256 events behind misses the oldest.
+    ///
+    /// Each earlier [`FieldDropped`](NodeEvent::FieldDropped) and [`StateChanges`](NodeEvent::StateChanges) is sent again, to all
+    /// subscribers.
     #[must_use]
     pub fn events(&self) -> broadcast::Receiver<NodeEvent> {
-        match self.node.events.upgrade() {
-            Some(events) => events.subscribe(),
-            // The node has stopped: returns a stream that has ended.
-            None => broadcast::channel(1).1,
-        }
+        self.node.events.subscribe()
     }
 
     /// Requests the node to stop, without waiting for it.

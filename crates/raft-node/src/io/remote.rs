@@ -6,12 +6,12 @@ use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use raft_core::{LogIndex, LogPosition, NodeId};
-use tokio::sync::{broadcast, mpsc, oneshot, watch};
+use tokio::sync::{mpsc, oneshot, watch};
 
 use super::monotonic_clock::MonotonicClock;
+use super::subscriptions::Subscriptions;
 use crate::machine::StateMachine;
 use crate::messages::answer::{Failure, Leadership};
-use crate::observe::event::NodeEvent;
 use crate::observe::metrics::Metrics;
 use crate::replica::{Replica, Request};
 use crate::server::service::Service;
@@ -50,8 +50,7 @@ pub(crate) struct Remote<M: StateMachine, S: Service<M>> {
     pub(crate) id: NodeId,
     pub(crate) data_dir: Arc<Path>,
     pub(crate) requests: mpsc::Sender<HandleRequest<M, S>>,
-    /// Weak, so that the stream of events ends with the event loop, which holds the strong sender.
-    pub(crate) events: broadcast::WeakSender<NodeEvent>,
+    pub(crate) events: Subscriptions,
     /// The leader known to the node.
     pub(crate) leader: watch::Receiver<Option<Leadership>>,
     pub(crate) applied: watch::Receiver<LogIndex>,

@@ -17,7 +17,7 @@ use std::time::Duration;
 use raft_core::{Instant, LogIndex};
 use raft_net::Pulse;
 use raft_storage::FsDisk;
-use tokio::sync::{broadcast, watch};
+use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tracing::info;
@@ -31,11 +31,11 @@ use super::logging::{Logger, Subject, targets};
 use super::monotonic_clock::MonotonicClock;
 use super::net::limits::IoLimits;
 use super::remote::ServiceFunction;
+use super::subscriptions::Publisher;
 use super::threads::JobQueues;
 use crate::error::NodeError;
 use crate::machine::StateMachine;
 use crate::messages::answer::Leadership;
-use crate::observe::event::NodeEvent;
 use crate::observe::metrics::Metrics;
 use crate::replica::IMMEDIATELY;
 use crate::server::Server;
@@ -68,7 +68,7 @@ pub(super) struct EventLoop<M: StateMachine, S: Service<M>> {
     pub(super) leader: KnownLeader,
     pub(super) applied: watch::Sender<LogIndex>,
     pub(super) awaited_level: watch::Sender<Option<u32>>,
-    pub(super) events: broadcast::Sender<NodeEvent>,
+    pub(super) events: Publisher,
 
     /// Set while a stop waits for the data directory to be complete.
     pub(super) awaits_files_until: Option<Instant>,
@@ -215,8 +215,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
 
         for event in events {
             self.logger.event(&event);
-            // There may be no subscriber.
-            let _ = self.events.send(event);
+            self.events.publish(event);
         }
 
         next

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use raft_net::Encryption;
 use raft_net::peer::LinkOptions;
 use raft_storage::FsDisk;
-use tokio::sync::{broadcast, mpsc, watch};
+use tokio::sync::{mpsc, watch};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
@@ -34,6 +34,7 @@ use super::net::peer_links::PeerLinkRegistry;
 use super::net::peer_router;
 use super::os_random::{draw, draw_seed};
 use super::remote::Remote;
+use super::subscriptions::Publisher;
 use super::threads::Threads;
 use crate::config::{Limits, NodeConfig};
 use crate::disk::data_dir::{DataDir, LogPlace};
@@ -46,8 +47,6 @@ use crate::server::start::{Randomness, RecoveredServer};
 
 /// The capacity of each queue into the event loop.
 const INBOX_EVENTS: usize = 4_096;
-/// How many events a slow subscriber may lag behind before it misses the oldest.
-const EVENTS_KEPT: usize = 256;
 
 /// A node that runs.
 pub(crate) struct Started<M: StateMachine, S: Service<M>> {
@@ -155,7 +154,7 @@ fn connect<M: StateMachine, S: Service<M>>(
     let dropped = CancellationToken::new();
     let inbox = Inbox { threads: threads.reports, peers, links, clients, own, dropped: dropped.clone() };
 
-    let events = broadcast::Sender::new(EVENTS_KEPT);
+    let events = Publisher::new();
     let leader = watch::Sender::new(None);
     let applied = watch::Sender::new(server.replica().applied_index());
     let awaited_level = watch::Sender::new(server.replica().awaited_level());
@@ -163,7 +162,7 @@ fn connect<M: StateMachine, S: Service<M>>(
         id: config.id,
         data_dir: config.data_dir.clone().into(),
         requests,
-        events: events.downgrade(),
+        events: events.subscriptions(),
         leader: leader.subscribe(),
         applied: applied.subscribe(),
         awaited_level: awaited_level.subscribe(),
