@@ -26,6 +26,8 @@ pub(crate) enum Extension {
     Echo { id: u64, command: Bytes },
     /// The sender's state at the compared index has no hash.
     NoStateHash { index: u64 },
+    /// The sender's state hash, if any, while it halts an upgrade. An earlier release misses the hash, and so keeps the level too.
+    HaltedStateHash { index: u64, hash: Option<u128> },
 }
 
 impl Extension {

@@ -281,6 +281,9 @@ pub enum NodeEvent {
     FieldDropped {
         /// Where the field is.
         path: String,
+        /// Whether this server keeps the way back open: until the next backup, it keeps its log and holds the feature level. The
+        /// event is then repeated once a minute.
+        halts_upgrade: bool,
     },
     /// This server has been unable to serve for some seconds. Repeated once a minute.
     CannotServe(Trouble),
@@ -435,7 +438,7 @@ impl std::fmt::Display for NodeEvent {
                 write!(f, "transferring the leadership to {to}: this node's state machine is {} s behind", lag.as_secs())
             }
             Self::StateChanges { what } => write_changing_state(f, what),
-            Self::FieldDropped { path } => write_dropped_field(f, path),
+            Self::FieldDropped { path, halts_upgrade } => write_dropped_field(f, path, *halts_upgrade),
             Self::VersionsDiffer { path } => write_differing_versions(f, path),
             Self::CannotServe(trouble) => write!(f, "cannot serve clients: {trouble}"),
             Self::ServesAgain => f.write_str("serving clients again"),
@@ -463,12 +466,16 @@ fn write_differing_states(
     f.write_str("; start the stopped nodes, so that a majority can decide, or check that `apply` is deterministic")
 }
 
-fn write_dropped_field(f: &mut std::fmt::Formatter<'_>, path: &str) -> std::fmt::Result {
-    write!(
-        f,
-        "dropping the data in the field `{path}`, which this version of the program does not know; that is harmless if \
-         the field is removed on purpose, or is new and at its default; otherwise start the other version before this node takes a snapshot"
-    )
+fn write_dropped_field(f: &mut std::fmt::Formatter<'_>, path: &str, halts_upgrade: bool) -> std::fmt::Result {
+    write!(f, "dropping the data in the field `{path}`, which this version of the program does not know; ")?;
+
+    f.write_str(if halts_upgrade {
+        "the feature level stays and the log grows, so that you can start a version that knows it. To give up that data, \
+         take a backup at each node"
+    } else {
+        "that is harmless if the field is removed on purpose, or is new and at its default; otherwise start the version that \
+         knows it before this node takes a snapshot, and give each change of a type a new feature level"
+    })
 }
 
 fn write_differing_versions(f: &mut std::fmt::Formatter<'_>, path: &str) -> std::fmt::Result {

@@ -194,6 +194,11 @@ impl<M: StateMachine, W> Replica<M, W> {
                 let finding = self.state_check.handle_state_hash(shared, sender, LogIndex(index), None);
                 self.handle_finding(finding);
             }
+            Extension::HaltedStateHash { index, hash } => {
+                self.state_check.note_halted(shared, sender, LogIndex(index));
+                let finding = self.state_check.handle_state_hash(shared, sender, LogIndex(index), hash);
+                self.handle_finding(finding);
+            }
 
             Extension::Testimony { stored, to_disk, promises } => {
                 self.disk_promises.note_stored(sender, stored);

@@ -8,7 +8,7 @@ use raft_core::{
 };
 
 use super::integrity::log_repair;
-use super::membership::is_unconfigured;
+use super::membership::{LevelBlockedReason, is_unconfigured};
 use super::shared::Formed;
 use super::shared::hold::LeadershipHold;
 use super::{LeaderChange, LevelBlocked, MAX_PENDING_READS, Replica};
@@ -258,7 +258,11 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     /// The members that keep the cluster from the highest feature level that this server supports.
     pub fn level_blocked(&self) -> Vec<LevelBlocked> {
-        self.membership.level_blocked(&self.shared, |id| self.state_check.has_missed(id))
+        let by_comparison = |id| {
+            let halted = self.state_check.has_halted(id).then_some(LevelBlockedReason::Held);
+            halted.or(self.state_check.has_missed(id).then_some(LevelBlockedReason::NotCompared))
+        };
+        self.membership.level_blocked(&self.shared, by_comparison)
     }
 
     /// The status of this server and the cluster.

@@ -56,6 +56,7 @@ impl<A: App> AppCluster<A> {
     /// Ends all nodes, and runs another version on their disks for some comparisons. Returns why that fails, if it does.
     pub(crate) fn restart_as<B: App>(&mut self, new_app: impl Fn() -> B + 'static) -> Result<AppCluster<B>, String> {
         let mut next = AppCluster::stopped(self.rig.servers.len() as u64, new_app);
+        next.rig.config.snapshot_threshold_bytes = self.rig.config.snapshot_threshold_bytes;
         for id in self.rig.ids() {
             self.rig.crash(id);
             next.rig.server(id).disk = self.rig.server(id).disk.clone();

@@ -1,12 +1,18 @@
 //! A version that adds or renames a field by mistake loses nothing in silence (ADR 0073).
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
-use raft_node::{App, ClusterTime, Committed, FeatureLevels, LogIndex, Node, NodeEvent, StateMachine, Typed};
+use raft_node::cluster::LevelBlockedReason;
+use raft_node::{
+    App, ClusterTime, Committed, FeatureLevels, LogIndex, Node, NodeConfig, NodeEvent, StateMachine, Typed,
+};
 use serde::{Deserialize, Serialize};
+use tempfile::TempDir;
 
+use crate::apps::AppCluster;
 use crate::cluster::n;
-use crate::node::TIMEOUT;
+use crate::node::{TIMEOUT, single_node_config};
 use crate::trio::{Trio, eventually};
 
 /// Keeps the last command.
@@ -80,22 +86,58 @@ async fn begin_upgrade(level: u32) -> (Trio<Typed<Cell<Plain>>>, Node<Typed<Cell
 }
 
 #[tokio::test]
-async fn a_new_field_without_a_new_level_is_named_by_both_versions() {
-    let (old, new) = begin_upgrade(0).await;
-    let mut of_old = old.handle(n(2)).events();
-    let mut of_new = new.handle().events();
-
-    // The node may be quarantined before it has the reply.
-    eventually(async || new.handle().call(noted(Some("knock")), TIMEOUT).await.is_ok()).await;
-    eventually(async || matches!(of_old.recv().await, Ok(NodeEvent::FieldDropped { path, .. }) if path == "note"))
-        .await;
+async fn a_new_field_of_the_state_without_a_new_level_is_named() {
+    let (_old, new) = begin_upgrade(0).await;
+    let mut events = new.handle().events();
 
     eventually(async || {
-        let Ok(event) = of_new.recv().await else { return false };
+        let Ok(event) = events.recv().await else { return false };
         assert!(!event.to_string().contains("RAM"), "{event}");
         matches!(event, NodeEvent::VersionsDiffer { path, .. } if path == "last.note")
     })
     .await;
+}
+
+#[tokio::test]
+async fn a_new_field_of_a_command_without_a_new_level_is_named_and_kept() {
+    // No states are compared before the command, so no repair is in progress then.
+    let mut old = Trio::start(|_| Typed::new(cell::<Plain>(0)));
+    old.stop_all().await;
+    let config = |old: &Trio<_>, id| NodeConfig { state_check_interval: 2 * TIMEOUT, ..old.config(n(id)) };
+    for id in [2, 3] {
+        old.start_with(config(&old, id), Typed::new(cell(0)));
+    }
+
+    let start = |old: &Trio<_>, config: NodeConfig| {
+        Node::start_on(old.socket(config.id), config, Typed::new(cell::<Noted>(0))).unwrap()
+    };
+    let first = start(&old, config(&old, 1));
+    for id in [2, 3] {
+        old.handle(n(id)).call(Plain::default(), TIMEOUT).await.unwrap();
+    }
+    first.handle().call(noted(Some("knock")), TIMEOUT).await.unwrap();
+
+    for id in [2, 3] {
+        let mut events = old.handle(n(id)).events();
+        eventually(async || matches!(events.recv().await, Ok(NodeEvent::FieldDropped { path, .. }) if path == "note"))
+            .await;
+    }
+
+    // The old majority does not overrule the new node, however often they compare their states.
+    first.shutdown().await.unwrap();
+    let first = start(&old, old.config(n(1)));
+    eventually(async || {
+        let _ = first.handle().transfer(Some(n(1)), TIMEOUT).await;
+        first.handle().status().await.unwrap().counters.states_compared >= 8
+    })
+    .await;
+    assert_eq!(first.handle().status().await.unwrap().counters.quarantines, 0);
+
+    old.stop_all().await;
+    for node in [first, start(&old, old.config(n(2))), start(&old, old.config(n(3)))].each_ref() {
+        let note = node.handle().read(TIMEOUT, |cell| cell.app().last.note.clone()).await;
+        assert_eq!(note.unwrap().as_deref(), Some("knock"));
+    }
 }
 
 #[tokio::test]
@@ -145,4 +187,96 @@ fn a_field_that_its_own_version_does_not_read_gets_no_warning() {
 
     let command = Traced { trace: Some(1), headers: [("age".to_owned(), 1)].into() };
     assert_eq!(dropped_by::<Traced, _>([command].into_iter()), [""; 0]);
+}
+
+#[tokio::test]
+async fn a_late_subscriber_learns_of_a_dropped_field() {
+    let directory = TempDir::new().unwrap();
+    let old = Node::start(single_node_config(&directory), Typed::new(cell::<Noted>(0))).unwrap();
+    old.handle().call(noted(Some("knock")), TIMEOUT).await.unwrap();
+    old.shutdown().await.unwrap();
+
+    let new = Node::start(single_node_config(&directory), Typed::new(cell::<Plain>(1))).unwrap();
+    // The node has replayed its log then, and has sent the events of that.
+    new.handle().read(TIMEOUT, |_| ()).await.unwrap();
+    new.handle().call(Plain::default(), TIMEOUT).await.unwrap();
+
+    let mut events = new.handle().events();
+    let mut received = std::iter::from_fn(|| events.try_recv().ok());
+    assert!(received.any(|event| matches!(event, NodeEvent::FieldDropped { halts_upgrade: true, .. })));
+}
+
+/// Three nodes with a note in the snapshots of some, and in the logs of the others.
+fn cluster_with_a_note() -> AppCluster<Cell<Noted>> {
+    let mut cluster = AppCluster::new(3, || cell::<Noted>(0));
+    cluster.rig.config.snapshot_threshold_bytes = 16 << 10;
+    cluster.apply(n(1), &noted(Some("knock")));
+    assert!(cluster.take_snapshot(n(1)));
+    cluster
+}
+
+/// Writes so much that a snapshot is due, and waits for many comparisons. Returns how many snapshots the nodes have taken.
+fn snapshots_under_load<T: Order>(cluster: &mut AppCluster<Cell<T>>, order: impl Fn(String) -> T) -> u64 {
+    let size_bytes = cluster.rig.config.snapshot_threshold_bytes as usize;
+    for _ in 0..8 {
+        cluster.apply(n(1), &order("x".repeat(size_bytes)));
+    }
+    cluster.rig.run_for(Duration::from_secs(70));
+
+    cluster.rig.ids().into_iter().map(|id| cluster.rig.replica(id).status().counters.snapshots_taken).sum()
+}
+
+#[test]
+fn an_upgrade_that_drops_a_field_can_still_be_rolled_back_later() {
+    let mut new = cluster_with_a_note().restart_as(|| cell::<Plain>(1)).unwrap();
+    new.rig.run_for(Duration::from_secs(130));
+    assert_eq!(new.logged(n(2)).matches("the feature level stays").count(), 3);
+
+    let mut old = new.restart_as(|| cell::<Noted>(0)).unwrap();
+    for id in old.rig.ids() {
+        assert_eq!(old.app(id).last.note.as_deref(), Some("knock"));
+    }
+
+    let mut new = old.restart_as(|| cell::<Plain>(1)).unwrap();
+    assert_eq!(snapshots_under_load(&mut new, |item| Plain { item }), 0);
+}
+
+#[test]
+fn the_level_stays_until_each_node_has_given_up_the_dropped_data() {
+    let mut new = cluster_with_a_note().restart_as(|| cell::<Plain>(1)).unwrap();
+    let leader = new.rig.agreed_leader().unwrap();
+    let follower = new.rig.ids().into_iter().find(|id| *id != leader).unwrap();
+
+    for id in new.rig.ids().into_iter().filter(|id| *id != follower) {
+        assert!(new.take_snapshot(id));
+    }
+    new.rig.run_for(Duration::from_secs(10));
+    let blocked = new.rig.replica(leader).level_blocked();
+    assert!(blocked.iter().map(|blocked| (blocked.by, blocked.reason)).eq([(follower, LevelBlockedReason::Held)]));
+
+    new.take_snapshot(follower);
+    assert!(new.rig.run_until(|rig| rig.replica(leader).feature_level() == 1));
+    assert!(snapshots_under_load(&mut new, |item| Plain { item }) >= 3);
+}
+
+#[test]
+fn a_retired_field_halts_no_upgrade() {
+    #[derive(Default, Serialize, Deserialize)]
+    struct Retired {
+        item: String,
+        #[serde(default, skip_serializing, rename = "note")]
+        _note: Option<String>,
+    }
+
+    let new = cluster_with_a_note().restart_as(|| cell::<Retired>(1)).unwrap();
+    assert_eq!(new.rig.replica(n(1)).feature_level(), 1);
+}
+
+/// It drops the default of the new field.
+#[test]
+fn a_version_that_is_rolled_back_to_gets_its_snapshots() {
+    let mut old = cluster_with_a_note().restart_as(|| cell::<Plain>(0)).unwrap();
+
+    assert!(old.logged(n(1)).contains("that is harmless if"));
+    assert!(snapshots_under_load(&mut old, |item| Plain { item }) >= 3);
 }

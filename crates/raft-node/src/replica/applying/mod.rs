@@ -93,7 +93,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     pub(super) fn advance_machine(&mut self) {
-        self.report_dropped_fields();
+        self.handle_dropped_fields();
         self.run(|runner, parts| runner.advance(parts));
         self.settle();
     }
@@ -121,6 +121,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     fn handle_report(&mut self, report: Report<M>) {
         match report {
             Report::Hash(hash) => {
+                self.handle_dropped_fields();
                 let finding = self.state_check.send_hash(&mut self.shared, hash);
                 self.handle_finding(finding);
             }

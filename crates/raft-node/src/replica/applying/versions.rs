@@ -1,8 +1,16 @@
 //! What a replica does about the data of another version of a typed machine (ADR 0073).
 
+use std::time::Duration;
+
+use raft_core::Raft;
+
 use crate::machine::StateMachine;
 use crate::observe::event::NodeEvent;
 use crate::replica::Replica;
+use crate::replica::shared::dropped_data::DroppedData;
+
+/// How often the warning is repeated while it halts an upgrade. The log grows meanwhile.
+const REMINDER_INTERVAL: Duration = Duration::from_secs(60);
 
 impl<M: StateMachine, W> Replica<M, W> {
     /// Tells the machine if the commands that follow may come from a later version, which has had them vetted.
@@ -14,11 +22,38 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
     }
 
-    pub(super) fn report_dropped_fields(&mut self) {
+    /// Reports the fields that the machine has dropped, and halts an upgrade for them. Must precede a snapshot and a state hash.
+    pub(super) fn handle_dropped_fields(&mut self) {
         let Some(typed) = self.machine.typed() else { return };
+        let paths = typed.take_dropped_fields();
+        if paths.is_empty() && self.shared.dropped_data.is_none() {
+            return;
+        }
 
-        for path in typed.take_dropped_fields() {
-            self.shared.events.push(NodeEvent::FieldDropped { path });
+        let level = self.feature_level();
+        let snapshot = self.shared.raft().and_then(Raft::snapshot).map(|snapshot| snapshot.last);
+        self.shared.dropped_data.take_if(|dropped| dropped.is_given_up(level, snapshot));
+
+        // At its own level, a version may have been rolled back to. It then drops the defaults of new fields, which is no loss.
+        // But a member with the same level and another state shows that a new version lacks its level.
+        let is_upgrade = level < self.supported_feature_levels().supported;
+        let halts_upgrade = is_upgrade || self.state_check.has_differed() || self.shared.has_halted_upgrade();
+
+        let shared = &mut self.shared;
+        let remind_at = shared.now.after(REMINDER_INTERVAL);
+        for path in paths {
+            shared.events.push(NodeEvent::FieldDropped { path: path.clone(), halts_upgrade });
+            shared.dropped_data =
+                Some(DroppedData { path, level, applied: shared.applied, snapshot, halts_upgrade, remind_at });
+        }
+
+        if let Some(dropped) = &mut shared.dropped_data
+            && halts_upgrade
+            && (!dropped.halts_upgrade || shared.now >= dropped.remind_at)
+        {
+            dropped.halts_upgrade = true;
+            dropped.remind_at = remind_at;
+            shared.events.push(NodeEvent::FieldDropped { path: dropped.path.clone(), halts_upgrade });
         }
     }
 

@@ -18,7 +18,7 @@
 //! round, and one whose state comes back changed may have no hash.
 //!
 //! If upgraded members differ without a majority, the new version has most likely changed their data. Their state is then
-//! *disputed*, and they serve no reads.
+//! *disputed*, and they serve no reads. A member that has halted the upgrade says so with its hash, and the level stays.
 //!
 //! [`Input::StateLost`]: raft_core::Input::StateLost
 
@@ -49,6 +49,8 @@ pub(in crate::replica) struct StateCheck {
     has_differed: bool,
     /// The members that the last round did not find equal to the others.
     missed: BTreeSet<NodeId>,
+    /// The members that halted the upgrade in the last round.
+    halted: BTreeSet<NodeId>,
 }
 
 /// The comparison at one index.
@@ -59,6 +61,8 @@ struct Round {
     hashes: BTreeMap<NodeId, u128>,
     /// The servers whose state has no hash.
     abstaining: BTreeSet<NodeId>,
+    /// The servers that have halted the upgrade.
+    halted: BTreeSet<NodeId>,
     versions: Versions,
     /// Whether different hashes prove different states.
     is_conclusive: bool,
@@ -81,7 +85,7 @@ pub(in crate::replica) enum Finding {
     Pending,
     /// A majority of the voters has another state than this server at this index.
     Diverges(LogIndex),
-    /// All members have the same state.
+    /// All members have the same state, and none has halted the upgrade.
     AllEqual,
 }
 
@@ -95,6 +99,7 @@ impl StateCheck {
             is_disputed: false,
             has_differed: false,
             missed: BTreeSet::new(),
+            halted: BTreeSet::new(),
         }
     }
 
@@ -132,6 +137,11 @@ impl StateCheck {
         self.missed.contains(&id)
     }
 
+    /// Whether this member had halted the upgrade at the last comparison.
+    pub(in crate::replica) fn has_halted(&self, id: NodeId) -> bool {
+        self.halted.contains(&id)
+    }
+
     /// Returns whether it is time to compare the states.
     pub(in crate::replica) fn tick(&mut self, shared: &Shared) -> bool {
         if shared.now < self.compare_at {
@@ -146,8 +156,14 @@ impl StateCheck {
         self.conclude(shared);
 
         let is_conclusive = !versions.is_typed || self.has_differed;
-        self.round =
-            Some(Round { index, hashes: BTreeMap::new(), abstaining: BTreeSet::new(), versions, is_conclusive });
+        self.round = Some(Round {
+            index,
+            hashes: BTreeMap::new(),
+            abstaining: BTreeSet::new(),
+            halted: BTreeSet::new(),
+            versions,
+            is_conclusive,
+        });
     }
 
     /// Whether a state at `index` is the one to compare.
@@ -170,7 +186,9 @@ impl StateCheck {
 
         let members = shared.configuration().into_iter().flat_map(Configuration::members).map(|(id, _)| id);
         let peers: Vec<NodeId> = members.filter(|id| *id != own && self.is_compared_with(*id)).collect();
+        let is_halted = shared.has_halted_upgrade();
         let message = match hash {
+            _ if is_halted => Extension::HaltedStateHash { index: index.0, hash }.to_message(),
             Some(hash) => PeerMessage::StateHash { index, hash },
             None => Extension::NoStateHash { index: index.0 }.to_message(),
         };
@@ -178,7 +196,20 @@ impl StateCheck {
             shared.send(peer, message.clone());
         }
 
+        if is_halted && let Some(round) = &mut self.round {
+            round.halted.insert(own);
+        }
         self.note_hash(shared, own, hash)
+    }
+
+    /// Notes that the hash which follows is from a member that has halted the upgrade.
+    pub(in crate::replica) fn note_halted(&mut self, shared: &Shared, from: PeerIdentity, index: LogIndex) {
+        if self.compares_at(index)
+            && shared.is_member(from)
+            && let Some(round) = &mut self.round
+        {
+            round.halted.insert(from.id);
+        }
     }
 
     fn is_compared_with(&self, id: NodeId) -> bool {
@@ -209,13 +240,14 @@ impl StateCheck {
         }
 
         let (own, agreed) = (round.hashes.get(&shared.id()), round.agreed(configuration));
-        if round.is_conclusive && own.zip(agreed).is_some_and(|(own, agreed)| *own != agreed) {
+        let is_binding = round.is_conclusive && !agreed.is_some_and(|agreed| round.has_dropped_more(agreed));
+        if is_binding && own.zip(agreed).is_some_and(|(own, agreed)| *own != agreed) {
             return Finding::Diverges(round.index);
         }
         if !round.is_complete(configuration) {
             return Finding::Pending;
         }
-        let are_equal = !round.differs() && round.versions.others.is_empty();
+        let are_equal = !round.differs() && round.versions.others.is_empty() && round.halted.is_empty();
         self.conclude(shared);
         if are_equal { Finding::AllEqual } else { Finding::Pending }
     }
@@ -224,6 +256,7 @@ impl StateCheck {
     fn conclude(&mut self, shared: &mut Shared) {
         let (Some(round), Some(configuration)) = (self.round.take(), shared.configuration()) else { return };
         self.missed = round.missed(configuration);
+        self.halted.clone_from(&round.halted);
 
         let differs = round.differs();
         if differs || round.is_complete(configuration) || round.agreed(configuration).is_some() {
@@ -250,6 +283,12 @@ impl Round {
     fn agreed(&self, configuration: &Configuration) -> Option<u128> {
         let is_agreed = |hash: &&u128| configuration.is_quorum(|voter| self.hashes.get(&voter) == Some(*hash));
         self.hashes.values().find(is_agreed).copied()
+    }
+
+    /// Whether the state with this hash lacks data that another version with the same level has written. It must not replace the
+    /// state of that version.
+    fn has_dropped_more(&self, hash: u128) -> bool {
+        !self.versions.is_upgrade && self.halted.iter().any(|id| self.hashes.get(id) == Some(&hash))
     }
 
     fn is_complete(&self, configuration: &Configuration) -> bool {

@@ -64,7 +64,7 @@ pub struct LevelBlocked {
 pub enum LevelBlockedReason {
     /// Its program supports no higher level. It has to be upgraded.
     Unsupported,
-    /// Its operator holds the level.
+    /// Its operator holds the level, or it has [dropped a field](NodeEvent::FieldDropped) in the upgrade.
     Held,
     /// It has had no contact with this server since that started.
     NotMet,
@@ -322,12 +322,12 @@ impl Membership {
         }
     }
 
-    /// The members that keep the cluster from the highest level that this server supports. `has_missed` returns whether
-    /// the last comparison did not find a member's state equal.
+    /// The members that keep the cluster from the highest level that this server supports. `by_comparison` returns
+    /// what the last comparison of states has against a member.
     pub(in crate::replica) fn level_blocked(
         &self,
         shared: &Shared,
-        has_missed: impl Fn(NodeId) -> bool,
+        by_comparison: impl Fn(NodeId) -> Option<LevelBlockedReason>,
     ) -> Vec<LevelBlocked> {
         let (Some(configuration), supported) = (shared.configuration(), self.levels.own.supported) else {
             return Vec::new();
@@ -337,12 +337,11 @@ impl Membership {
         }
         let blocked = |(id, member, role): (NodeId, &Member, &MemberRole)| {
             let (allows, why_no_higher) = self.level_wanted_by(shared.id(), id, member.disk);
-            let reason = match role {
-                _ if allows < supported => why_no_higher,
-                _ if has_missed(id) => LevelBlockedReason::NotCompared,
-                MemberRole::Incoming | MemberRole::Outgoing { .. } => LevelBlockedReason::MembershipChange,
-                MemberRole::Voter | MemberRole::Learner { .. } => return None,
+            let by_role = match role {
+                MemberRole::Incoming | MemberRole::Outgoing { .. } => Some(LevelBlockedReason::MembershipChange),
+                MemberRole::Voter | MemberRole::Learner { .. } => None,
             };
+            let reason = if allows < supported { why_no_higher } else { by_comparison(id).or(by_role)? };
             Some(LevelBlocked { by: id, reason, allows })
         };
         configuration.member_roles().filter_map(blocked).collect()

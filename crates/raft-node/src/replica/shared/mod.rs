@@ -5,6 +5,7 @@
 //! them.
 
 pub(super) mod cluster_clock;
+pub(super) mod dropped_data;
 pub(super) mod hold;
 pub(super) mod lag;
 pub(super) mod pending;
@@ -18,6 +19,7 @@ use raft_core::{
 };
 
 use self::cluster_clock::ClusterClock;
+use self::dropped_data::DroppedData;
 use self::hold::{Delayed, Holds};
 use self::lag::Lag;
 use self::pending::RequestId;
@@ -60,6 +62,7 @@ pub(super) struct Shared {
     pub(super) is_quarantined: bool,
     /// Since when a typed machine has lent its app. Nothing is applied or read meanwhile.
     pub(super) lent_since: Option<Instant>,
+    pub(super) dropped_data: Option<DroppedData>,
     pub(super) is_stopping: bool,
     pub(super) holds: Holds,
     /// Whether the driver reads the log back, so that entries may be evicted.
@@ -127,6 +130,7 @@ impl Shared {
             restoring: None,
             is_quarantined: false,
             lent_since: None,
+            dropped_data: None,
             is_stopping: false,
             holds: Holds::default(),
             is_log_on_disk: false,
@@ -226,6 +230,11 @@ impl Shared {
     /// Whether commands may be applied to the state machine, and reads served from it.
     pub(super) const fn is_state_usable(&self) -> bool {
         self.restoring.is_none() && !self.is_quarantined
+    }
+
+    /// Whether this server takes only the snapshots that are required, and keeps the feature level from rising.
+    pub(super) fn has_halted_upgrade(&self) -> bool {
+        self.dropped_data.as_ref().is_some_and(|dropped| dropped.halts_upgrade)
     }
 
     pub(super) fn has_more_to_apply(&self) -> bool {
