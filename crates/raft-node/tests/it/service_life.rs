@@ -138,3 +138,20 @@ async fn the_snapshot_of_a_small_machine_is_read_back_too() {
     node.shutdown().await.unwrap();
     assert!(Node::start(config, Small(Parrot)).is_ok());
 }
+
+/// The recipe of the guide.
+#[tokio::test]
+async fn a_local_read_needs_no_majority() {
+    let mut trio = Trio::start(|_| Typed::new(Numbers::default()));
+    let handle = trio.handle(n(1));
+    handle.call(7, TIMEOUT).await.unwrap();
+    handle.read(TIMEOUT, |_| ()).await.unwrap();
+    trio.stop(n(2)).await;
+    trio.stop(n(3)).await;
+
+    let numbers = handle.with_service(|_, replica| {
+        let is_usable = !replica.is_quarantined() && !replica.is_restoring();
+        is_usable.then(|| replica.machine().app().0.clone())
+    });
+    assert_eq!(numbers.await.flatten(), Some(vec![7]));
+}
