@@ -10,7 +10,7 @@ pub struct Committed {
     pub index: LogIndex,
     /// The only clock that a machine may use: nanoseconds in which the cluster has had a leader. It never decreases.
     ///
-    /// It is no wall time: it starts at zero, and stands still without a leader. For a date, put the time into the command.
+    /// It is no wall time: it starts at zero, and does not advance without a leader. For a date, put the time into the command.
     pub stamp: ClusterTime,
     /// The cluster's [feature level](crate::FeatureLevels) at this entry.
     pub level: u32,
