@@ -13,7 +13,7 @@ const MIN_LOG_BYTES: usize = 256 << 10;
 /// So much of the log stays in memory after a snapshot, for a follower that is only slightly behind.
 pub(crate) const LOG_TAIL_BYTES: usize = 64 << 10;
 
-/// Snapshots on their way between servers. Each is one frame: its description, and the store's data.
+/// Snapshots in transfer between servers. Each is one frame: its description, and the store's data.
 #[derive(Default)]
 pub(crate) struct Transfers {
     /// This server's latest snapshot, and earlier ones that followers are still receiving.

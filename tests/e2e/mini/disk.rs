@@ -43,7 +43,7 @@ fn a_torn_last_record_is_cut() {
 }
 
 #[test]
-fn any_other_damage_is_an_error_that_leaves_the_file_as_it_is() {
+fn any_other_corruption_is_an_error_that_leaves_the_file_as_it_is() {
     let (nodes, file, _) = stopped_after_two_writes();
 
     let flipped = (0..file.len()).map(|offset| {
@@ -53,12 +53,12 @@ fn any_other_damage_is_an_error_that_leaves_the_file_as_it_is() {
     });
     let others = [Vec::new(), file[..20].to_vec(), vec![0; file.len()], b"this is another program's log\n".to_vec()];
 
-    for damaged in flipped.chain(others) {
-        fs::write(nodes.path("n1/log"), &damaged).unwrap();
+    for corrupt in flipped.chain(others) {
+        fs::write(nodes.path("n1/log"), &corrupt).unwrap();
 
         let error = error_of(nodes.command_of(1));
         assert!(error.starts_with("n1/log is corrupt: "), "{error}");
-        assert_eq!(fs::read(nodes.path("n1/log")).unwrap(), damaged);
+        assert_eq!(fs::read(nodes.path("n1/log")).unwrap(), corrupt);
     }
 }
 
