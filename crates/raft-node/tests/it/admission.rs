@@ -243,12 +243,10 @@ fn a_client_that_leaves_does_not_change_the_order_of_the_others() {
 fn a_crowd_and_larger_commands_do_not_starve_each_other() {
     let (mut cluster, _) = stalled();
     propose(&mut cluster, 0, Class::Ordinary, 140_000);
+    let large = [1, 2].map(|session| propose(&mut cluster, session, Class::Ordinary, 60_000));
     let crowd: Vec<_> = (3..23).map(|session| propose(&mut cluster, session, Class::Ordinary, 20_000)).collect();
-    let large = propose(&mut cluster, 1, Class::Ordinary, 600_000);
 
-    // By its share, each of them would have 30 turns first. And it holds up none that was there before it.
-    let later: Vec<_> = (0..4 * 20).map(|turn| propose(&mut cluster, 3 + turn % 20, Class::Ordinary, 20_000)).collect();
-    check_order(&mut cluster, &[crowd[19], large, later[79]]);
+    check_order(&mut cluster, &[crowd[0], large[0], crowd[1], crowd[8], large[1], crowd[12]]);
 }
 
 #[test]

@@ -3,6 +3,9 @@
 //! Each sender has a *lane*, and the lanes get equal shares of the cost (fair queueing, Demers, Keshav and Shenker 1989).
 //! So a client that writes little hardly waits for one that writes much.
 //!
+//! A crowd of small commands would overtake a large one until its time is over. So a quarter of the cost goes to the lanes that
+//! were overtaken, oldest first.
+//!
 //! Equal commands go in the order of their arrival, unless the [`Crowd`] is too large for that. Then each turn is drawn by lot.
 
 use std::collections::{BTreeMap, VecDeque};
@@ -14,10 +17,13 @@ use raft_core::Instant;
 use super::crowd::{Crowd, lot};
 use super::ticket::{QueuedCommand, Sender};
 
+/// For each byte that goes out of turn, so many go in turn.
+const IN_TURN_FACTOR: u64 = 3;
+
 /// See [`crate::StateMachine::subjects`].
 pub(in crate::replica) type SubjectsOf = fn(&Bytes) -> Vec<u64>;
 
-/// The share that a lane will have had after its first command, and a number that breaks ties.
+/// The share that a lane will have had after its first command, and the number of the turn.
 type Turn = (u64, u64);
 
 #[derive(Debug, Default)]
@@ -28,6 +34,14 @@ pub(super) struct Lanes {
     /// What each lane would have had by now, if all were served at the same time. A new one begins there.
     share: u64,
     last_number: u64,
+
+    /// The lanes that may go out of turn, by the numbers of their turns.
+    by_age: BTreeMap<u64, Sender>,
+    /// The highest number of a turn that was taken.
+    youngest_served: u64,
+    /// What must go in turn before another overtaken lane is served.
+    owed_cost: u64,
+
     served_at: Instant,
     crowd: Crowd,
 }
@@ -86,27 +100,30 @@ impl Lanes {
         let lane = self.lanes.entry(sender).or_default();
         lane.size_bytes += command.ticket.size_bytes;
         lane.commands.push_back(Waiting { command, subjects: OnceLock::new() });
-        if lane.commands.len() > 1 {
-            return;
-        }
 
-        // New senders with small commands would overtake a large one forever. So it joins no later than at the end.
-        let one_turn = cost / self.lanes.len() as u64;
-        let end = self.turns.last_key_value().map_or(u64::MAX, |((last, _), _)| last.saturating_add(one_turn));
-        self.give_turn(now, sender, self.share.saturating_add(cost).min(end));
+        if lane.commands.len() == 1 {
+            self.give_turn(now, sender, self.share.saturating_add(cost));
+        }
     }
 
     /// Gives a lane that has no turn the one that is `due`, or a lot.
     fn give_turn(&mut self, now: Instant, sender: Sender, due: u64) {
         let Some(lane) = self.lanes.get_mut(&sender) else { return };
+        let Some(first) = lane.commands.front() else { return };
         self.last_number += 1;
 
-        let drawn = || self.share.saturating_add(lot(self.last_number, lane.first_cost()));
+        let drawn = || self.share.saturating_add(lot(self.last_number, first.command.ticket.cost));
         let share = if self.crowd.has_lottery(now) { drawn() } else { due };
 
         lane.turn = (share, self.last_number);
         lane.since = now;
         self.turns.insert(lane.turn, sender);
+        self.by_age.insert(self.last_number, sender);
+    }
+
+    fn remove_turn(&mut self, turn @ (_, number): Turn) {
+        self.turns.remove(&turn);
+        self.by_age.remove(&number);
     }
 
     // --- being served --------------------------------------------------------------------------------------------
@@ -119,6 +136,25 @@ impl Lanes {
 
     pub(super) fn first_of(&self, sender: Sender) -> Option<&QueuedCommand> {
         Some(&self.lanes.get(&sender)?.commands.front()?.command)
+    }
+
+    /// The sender that may go out of turn.
+    pub(super) fn overtaken(&mut self, now: Instant) -> Option<Sender> {
+        let in_turn_cost = self.first()?.ticket.cost;
+
+        loop {
+            let (&number, &sender) = self.by_age.first_key_value()?;
+            if number >= self.youngest_served {
+                return None;
+            }
+
+            // A lottery passes over commands of any size. Only one that has lost by its size is owed something.
+            let is_large = self.first_of(sender)?.ticket.cost > 2 * in_turn_cost;
+            if is_large || !self.crowd.has_lottery(now) {
+                return (self.owed_cost == 0).then_some(sender);
+            }
+            self.by_age.remove(&number);
+        }
     }
 
     /// Takes the first command of a sender, and ends its turn.
@@ -134,19 +170,23 @@ impl Lanes {
     /// The sender has used its turn for a command of this cost.
     pub(super) fn end_turn(&mut self, now: Instant, sender: Sender, cost: u64) {
         let Some(lane) = self.lanes.get(&sender) else { return };
-        self.turns.remove(&lane.turn);
+        let turn @ (had, number) = lane.turn;
+        let next_cost = lane.commands.front().map(|next| next.command.ticket.cost);
+
+        let is_in_turn = self.turns.first_key_value().is_some_and(|(first, _)| *first == turn);
+        self.owed_cost = if is_in_turn { self.owed_cost.saturating_sub(cost) } else { cost * IN_TURN_FACTOR };
+        self.youngest_served = self.youngest_served.max(number);
         self.served_at = now;
+        self.remove_turn(turn);
 
         // A share that grows would put each new lot behind the earlier ones.
         if !self.crowd.has_lottery(now) {
             self.share = self.share.saturating_add(cost.div_ceil(self.lanes.len() as u64));
         }
 
-        if lane.commands.is_empty() {
-            self.lanes.remove(&sender);
-        } else {
-            let (had, _) = lane.turn;
-            self.give_turn(now, sender, had.max(self.share).saturating_add(lane.first_cost()));
+        match next_cost {
+            Some(next_cost) => self.give_turn(now, sender, had.max(self.share).saturating_add(next_cost)),
+            None => drop(self.lanes.remove(&sender)),
         }
     }
 
@@ -184,11 +224,11 @@ impl Lanes {
             let Some(lane) = self.lanes.get(&command.sender) else { continue };
 
             if lane.commands.is_empty() {
-                self.turns.remove(&lane.turn);
+                self.remove_turn(lane.turn);
                 self.lanes.remove(&command.sender);
             } else if self.crowd.has_lottery(now) && command.arrived >= lane.since {
                 // Like a sender that is refused and returns, it has a new lot after each timeout.
-                self.turns.remove(&lane.turn);
+                self.remove_turn(lane.turn);
                 self.give_turn(now, command.sender, self.share);
             }
         }
@@ -203,10 +243,6 @@ impl Lanes {
 }
 
 impl Lane {
-    fn first_cost(&self) -> u64 {
-        self.commands.front().map_or(0, |waiting| waiting.command.ticket.cost)
-    }
-
     fn take(&mut self, number: u64) -> Option<QueuedCommand> {
         let place = self.commands.iter().position(|waiting| waiting.command.number == number)?;
         let taken = self.commands.remove(place)?.command;

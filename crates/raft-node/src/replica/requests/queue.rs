@@ -50,6 +50,15 @@ impl Queue {
         [&self.releases, &self.accepted, &self.ordinary]
     }
 
+    const fn part(&self, class: Class) -> &Part {
+        match class {
+            Class::Urgent => &self.urgent,
+            Class::Release => &self.releases,
+            Class::Accepted => &self.accepted,
+            Class::Ordinary => &self.ordinary,
+        }
+    }
+
     const fn part_mut(&mut self, class: Class) -> &mut Part {
         match class {
             Class::Urgent => &mut self.urgent,
@@ -65,13 +74,7 @@ impl Queue {
 
     /// What the sender of `command` has waiting in its class.
     pub(super) fn backlog_before(&self, command: &QueuedCommand) -> Backlog {
-        let lanes = match command.ticket.label.class {
-            Class::Urgent => &self.urgent.lanes,
-            Class::Release => &self.releases.lanes,
-            Class::Accepted => &self.accepted.lanes,
-            Class::Ordinary => &self.ordinary.lanes,
-        };
-        lanes.backlog_of(command.sender)
+        self.part(command.ticket.label.class).lanes.backlog_of(command.sender)
     }
 
     pub(super) fn push(&mut self, now: Instant, mut command: QueuedCommand) {
@@ -91,40 +94,49 @@ impl Queue {
 
     /// Whether [`Queue::pop_if`] would return a command.
     pub(super) fn can_pop(&self, may_go: impl Fn(&QueuedCommand) -> bool) -> bool {
-        let in_turn = self.in_turn().map(|(_, command)| command);
-        self.urgent.lanes.first().into_iter().chain(in_turn).any(may_go)
+        let urgent = self.urgent.lanes.first();
+        urgent.into_iter().chain(self.in_turn()).any(|first| may_go(self.in_place_of(first)))
     }
 
     /// Takes the next command, if it `may_go`.
     pub(super) fn pop_if(&mut self, now: Instant, may_go: impl Fn(&QueuedCommand) -> bool) -> Option<QueuedCommand> {
-        if let Some(urgent) = self.urgent.lanes.first().filter(|urgent| may_go(urgent)) {
-            return self.urgent.lanes.serve(now, urgent.sender);
+        let may_go = |queue: &Self, first: &QueuedCommand| may_go(queue.in_place_of(first));
+        let first = self.urgent.lanes.first().into_iter().chain(self.in_turn()).find(|first| may_go(self, first))?;
+        let (class, in_turn) = (first.ticket.label.class, first.sender);
+
+        let overtaken = self.part_mut(class).lanes.overtaken(now);
+        let first_of = |sender| self.part(class).lanes.first_of(sender);
+        let first = overtaken.and_then(first_of).filter(|first| may_go(self, first)).or_else(|| first_of(in_turn))?;
+
+        let QueuedCommand { sender, ticket, .. } = *self.in_place_of(first);
+        if ticket.label.class != class {
+            self.part_mut(class).lanes.end_turn(now, sender, ticket.cost);
         }
-
-        let (turn_of, next) = self.in_turn().filter(|(_, next)| may_go(next))?;
-        let QueuedCommand { sender, ticket, .. } = *next;
-        let part = self.part_mut(turn_of);
-        let served_before = part.served_cost;
-
-        part.served_cost = part.served_cost.saturating_add(ticket.cost);
-        if turn_of != ticket.label.class {
-            part.lanes.end_turn(now, sender, ticket.cost);
-        }
-
-        self.served_cost = self.served_cost.max(served_before);
+        self.charge(class, ticket.cost);
         self.part_mut(ticket.label.class).lanes.serve(now, sender)
     }
 
-    /// The class whose turn it is, and the command that goes in this turn.
-    fn in_turn(&self) -> Option<(Class, &QueuedCommand)> {
+    /// The first command of the class whose turn it is.
+    fn in_turn(&self) -> Option<&QueuedCommand> {
         let waiting = self.parts().into_iter().filter(|part| !part.lanes.is_empty());
-        let first = waiting.min_by_key(|part| part.served_cost)?.lanes.first()?;
-        let class = first.ticket.label.class;
+        waiting.min_by_key(|part| part.served_cost)?.lanes.first()
+    }
 
-        // An ordinary command gives its turn to an earlier release of its sender.
-        let is_earlier = |release: &&QueuedCommand| class == Class::Ordinary && release.arrived <= first.arrived;
-        let release = self.releases.lanes.first_of(first.sender).filter(is_earlier);
-        Some((class, release.unwrap_or(first)))
+    /// The command that goes in the turn of `command`: an ordinary one gives its turn to an earlier release of its sender.
+    fn in_place_of<'a>(&'a self, command: &'a QueuedCommand) -> &'a QueuedCommand {
+        let is_ordinary = command.ticket.label.class == Class::Ordinary;
+        let release = self.releases.lanes.first_of(command.sender);
+        release.filter(|release| is_ordinary && release.arrived <= command.arrived).unwrap_or(command)
+    }
+
+    fn charge(&mut self, class: Class, cost: u64) {
+        if class == Class::Urgent {
+            return;
+        }
+
+        self.served_cost = self.served_cost.max(self.part(class).served_cost);
+        let part = self.part_mut(class);
+        part.served_cost = part.served_cost.saturating_add(cost);
     }
 
     /// Removes the commands for which `is_over` holds.

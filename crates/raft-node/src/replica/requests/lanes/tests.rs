@@ -56,7 +56,8 @@ impl ClosedLoop {
 }
 
 fn pop(lanes: &mut Lanes, now: Instant) -> Option<QueuedCommand> {
-    lanes.serve(now, lanes.first()?.sender)
+    let sender = lanes.overtaken(now).or(lanes.first().map(|first| first.sender))?;
+    lanes.serve(now, sender)
 }
 
 fn sender(session: u64) -> Sender {
@@ -237,4 +238,26 @@ fn a_sender_with_many_commands_gets_about_one_share_of_a_lottery() {
     }
 
     assert!((20..80).contains(&crowd.served[&bulk]), "{} where all have 40 on average", crowd.served[&bulk]);
+}
+
+#[test]
+fn large_commands_get_a_quarter_of_the_capacity_also_during_a_lottery() {
+    const FACTOR: usize = 10;
+
+    let mut crowd = ClosedLoop::of(100);
+    crowd.run(200, Duration::ZERO);
+    assert!(crowd.lanes.crowd.has_lottery(crowd.now));
+
+    let large = sender(100);
+    crowd.served.insert(large, 0);
+    for _ in 0..200 {
+        if crowd.lanes.first_of(large).is_none() {
+            crowd.lanes.push(crowd.now, command(crowd.now, large, FACTOR * LARGE_BYTES));
+        }
+        crowd.step(Duration::ZERO);
+        crowd.away.remove(&large);
+    }
+
+    // One in 31 commands has a quarter of the bytes.
+    assert!((6..=8).contains(&crowd.served[&large]), "{}", crowd.served[&large]);
 }
