@@ -27,8 +27,11 @@ pub trait AnyTyped {
     /// Notes that a peer supports a higher feature level.
     fn note_later_version(&mut self);
 
-    /// Takes the paths of the unknown fields that it has dropped from its snapshot or from commands.
+    /// Takes the paths of the fields that it seems to have dropped from its snapshot or from commands.
     fn take_dropped_fields(&mut self) -> Vec<String>;
+
+    /// Whether there is proof that this version does not know the dropped field at `path`.
+    fn is_proven_unknown(&self, path: &str) -> bool;
 
     /// The path of a field that only one of this version and the snapshot that it was restored from has.
     fn unshared_field(&self) -> Option<String>;

@@ -276,7 +276,7 @@ pub enum NodeEvent {
         /// How long a committed entry has waited here.
         lag: Duration,
     },
-    /// A snapshot or a command has data in a field that this version of an [`App`](crate::App) does not know.
+    /// A snapshot or a command has data in a field that this version of an [`App`](crate::App) seems not to know.
     #[non_exhaustive]
     FieldDropped {
         /// Where the field is.

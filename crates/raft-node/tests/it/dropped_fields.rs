@@ -185,6 +185,17 @@ fn a_field_that_its_own_version_does_not_read_gets_no_warning() {
         headers: BTreeMap<String, u8>,
     }
 
+    #[derive(Default, Serialize, Deserialize)]
+    struct Flat {
+        #[serde(flatten)]
+        plain: Plain,
+        #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
+        trace: Option<u8>,
+    }
+
+    let flat = Flat { trace: Some(1), ..Flat::default() };
+    assert_eq!(dropped_by::<Flat, _>([flat].into_iter()), [""; 0]);
+
     let command = Traced { trace: Some(1), headers: [("age".to_owned(), 1)].into() };
     assert_eq!(dropped_by::<Traced, _>([command].into_iter()), [""; 0]);
 }

@@ -8,6 +8,7 @@ use std::time::Duration;
 use raft_node::testing::{ViolationKind, check, check_upgrade};
 use raft_node::{App, Committed, FeatureLevels, LogIndex, StateMachine, Typed};
 use serde::de::DeserializeOwned;
+use serde::ser::SerializeStruct;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -139,16 +140,51 @@ fn a_state_that_comes_back_changed_gets_a_warning_and_its_snapshots() {
         let words = format!("the field `{}` comes back changed", format!("records.{field}").trim_end_matches('.'));
         assert_eq!(cluster.logged(n(1)).matches(&words).count(), 1);
 
-        // Within a flattened type, serde does not say which fields it omits.
-        let restarted = cluster.restart_as(table(0, Some(sample.clone()))).unwrap();
-        let is_flat = matches!(sample, Changing::Flat(_));
-        assert!(is_flat || !restarted.logged(n(1)).contains("dropping"), "{sample:?}");
+        let upgraded = cluster.restart_as(table(1, Some(sample.clone()))).unwrap();
+        assert_eq!(upgraded.rig.replica(n(1)).feature_level(), 1, "{sample:?}");
 
         // Only the author knows whether the change matters.
         let new_command = |_| Typed::<Table<Changing>>::encode(&Vec::new()).unwrap();
         let violation = check(0..1, move |_| Typed::new(table(0, Some(sample.clone()))()), new_command).unwrap_err();
         violation.recording.iter().for_each(|page| std::fs::remove_file(page).unwrap());
         assert_eq!(violation.kind, ViolationKind::Snapshot);
+    }
+}
+
+/// Its label is derived, and is written only if there is one.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize)]
+struct Labelled {
+    id: u8,
+    #[serde(skip)]
+    label: Option<u8>,
+}
+
+impl Serialize for Labelled {
+    fn serialize<S: serde::Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        let mut record = to.serialize_struct("Labelled", 1 + usize::from(self.label.is_some()))?;
+        record.serialize_field("id", &self.id)?;
+        if let Some(label) = &self.label {
+            record.serialize_field("label", label)?;
+        }
+        record.end()
+    }
+}
+
+#[test]
+fn a_snapshot_is_refused_for_a_field_only_if_its_record_comes_back_as_another_type() {
+    shapes! {
+        enum Record { Alone(Labelled), InVariant(Untagged<u8, Labelled>), Contact(Contact) }
+        #[serde(untagged)] enum Contact { Guest { id: u8 }, Member { id: u8, mail: u8 } }
+    }
+    let labelled = Labelled { id: 1, label: Some(2) };
+
+    for (sample, is_taken) in [
+        (Record::Alone(labelled.clone()), true),
+        (Record::InVariant(Untagged::Second(labelled)), true),
+        (Record::Contact(Contact::Member { id: 1, mail: 2 }), false),
+    ] {
+        let mut machine = Typed::new(Table { records: vec![sample.clone()], level: 0, sample: None });
+        assert_eq!(machine.begin_snapshot().is_ok(), is_taken, "{sample:?}");
     }
 }
 
@@ -247,6 +283,53 @@ fn a_field_that_is_removed_or_renamed_gets_a_warning_and_fails_the_rehearsal() {
         let rehearsed =
             check_upgrade(0..1, table(0, None), table::<New>(1, None), |_| vec![record.clone()], |_| Vec::new());
         assert!(rehearsed.unwrap_err().to_string().contains("mail` of a command"), "{record:?}");
+    }
+}
+
+#[test]
+fn only_proof_halts_an_upgrade_and_a_suspicion_gets_a_warning() {
+    shapes! {
+        enum Old {
+            Struct(User), Variant { mail: u8 }, Tagged(Tagged<User>), InMap(BTreeMap<String, User>),
+            Namesake(Vec<Ticket>), InUntagged(Plain<User>), InFlat(Plain<User>),
+            RetiredUntagged(User), RetiredFlat(User), AliasFlat(User), FlatCache(User),
+        }
+        enum New {
+            Struct(Renamed), Variant { email: Option<u8> }, Tagged(Tagged<Renamed>), InMap(BTreeMap<String, Renamed>),
+            Namesake(Vec<NewTicket>), InUntagged(Untagged<Plain<Renamed>, Defaulted>), InFlat(Flat<Option<Plain<Renamed>>>),
+            RetiredUntagged(Alike), RetiredFlat(Flat<Option<Retired>>), AliasFlat(Flat<Option<Aliased>>), FlatCache(Flat<Cache>),
+        }
+
+        enum Ticket { Open {}, Closed { mail: u8 } }
+        enum NewTicket { Open { #[serde(skip_serializing_if = "Option::is_none")] mail: Option<u8> }, Closed {} }
+        #[serde(untagged)] enum Alike { Full { id: u16, #[serde(skip_serializing)] mail: Option<u8> }, Short { id: u16 } }
+        struct Cache { id: u16, #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")] mail: Option<u8> }
+    }
+
+    for (record, halts) in [
+        (Old::Struct(USER), true),
+        (Old::Variant { mail: 1 }, true),
+        (Old::Tagged(Tagged::Record(USER)), true),
+        (Old::InMap([("key".to_owned(), USER)].into()), true),
+        // These lose data, but look like the sound ones below.
+        (Old::Namesake(vec![Ticket::Open {}, Ticket::Closed { mail: 1 }]), false),
+        (Old::InUntagged(plain(USER)), false),
+        (Old::InFlat(plain(USER)), false),
+        // These are sound.
+        (Old::RetiredUntagged(USER), false),
+        (Old::RetiredFlat(USER), false),
+        (Old::AliasFlat(USER), false),
+        (Old::FlatCache(USER), false),
+    ] {
+        for takes_snapshot in [false, true] {
+            let mut old = AppCluster::new(1, table::<Old>(0, None));
+            old.apply(n(1), &vec![record.clone()]);
+            assert!(!takes_snapshot || old.take_snapshot(n(1)));
+
+            let new = old.restart_as(table::<New>(1, None)).unwrap();
+            assert!(new.logged(n(1)).contains("mail`, which this version"), "{record:?}");
+            assert_eq!(new.rig.replica(n(1)).feature_level() == 0, halts, "{record:?}");
+        }
     }
 }
 

@@ -25,7 +25,8 @@ use crate::machine::feature_levels::FeatureLevels;
 /// [level](App::feature_levels), and change new fields of the state only from that level on. The cluster rises to it once all
 /// nodes are upgraded and their states agree. Rehearse that with [`check_upgrade`](crate::testing::check_upgrade).
 ///
-/// A node that drops the data of a field sends [`FieldDropped`](crate::cluster::NodeEvent::FieldDropped), and halts the upgrade.
+/// A node that drops the data of a field sends [`FieldDropped`](crate::cluster::NodeEvent::FieldDropped), and halts the upgrade if
+/// it has proof that its version does not know the field.
 pub trait App: Serialize + DeserializeOwned + Send + 'static {
     /// A change of the state.
     type Command: Serialize + DeserializeOwned + Send;

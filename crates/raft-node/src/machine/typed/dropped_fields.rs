@@ -1,12 +1,11 @@
-//! Finds the fields that another version of the program has written, and that this one drops (ADR 0073). That may be meant, so
-//! a node only warns of them.
+//! Finds the fields that another version of the program has written, and that this one drops (ADR 0073).
 //!
 //! Serde skips them in silence, and within tagged or flattened types no deserializer sees that. So the decoded value is
-//! encoded again. A field that has vanished may still be known, under an alias or as a retired field. It is dropped if the bytes
-//! can also be decoded with nonsense in its place.
+//! encoded again. A field that has vanished may still be known, under an alias or as a retired field. It is *suspected* if the
+//! bytes can also be decoded with nonsense in its place.
 //!
-//! That also holds for a field with `skip_deserializing`, which this version has written itself. It is told apart because the
-//! decoded value omits it by name, or because all that surrounds it is ignored too.
+//! That proves nothing yet. The type may have written the field itself and never read it, or an untagged enum or a flattened
+//! `Option` may have swallowed the error. [`Evidence`] says what rules that out.
 
 use std::marker::PhantomData;
 
@@ -20,6 +19,10 @@ use super::{format, state_hash};
 
 /// An extension of MessagePack, from which no ordinary type can be decoded.
 const NONSENSE: [u8; 3] = [0xd4, 0x7f, 0];
+/// How serde's derived code refuses nonsense in the place of a struct, or of a variant with fields.
+const STRUCT_ERRORS: [&str; 2] = ["expected struct ", "expected internally tagged enum "];
+/// How it refuses nonsense within an untagged enum. The name of the enum follows.
+const UNTAGGED_ERROR: &str = "did not match any variant of untagged enum ";
 /// Each suspect costs up to two more decodings.
 const MAX_SUSPECTS: usize = 16;
 
@@ -28,6 +31,31 @@ const MAX_SUSPECTS: usize = 16;
 pub(super) enum Wanted {
     WithData,
     Any,
+}
+
+/// A stored field that the decoded value lacks.
+#[derive(Debug)]
+pub(super) struct Dropped {
+    pub(super) path: String,
+    pub(super) evidence: Evidence,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Evidence {
+    /// The type may know the field.
+    Suspicion,
+    /// A suspicion too: the field's record is within the untagged enum of this name. Variants may serialise alike, so an equal
+    /// value does not show that the same one has accepted the nonsense.
+    Untagged(String),
+    /// The type does not know the field: the nonsense changes nothing, the record is a struct whose errors nothing swallows,
+    /// and the type has not merely omitted the field.
+    Proof,
+}
+
+impl Dropped {
+    pub(super) fn is_proven(&self) -> bool {
+        self.evidence == Evidence::Proof
+    }
 }
 
 /// A value that has other fields than the bytes which it is decoded from.
@@ -42,8 +70,8 @@ pub(super) struct Difference<'a, T> {
     known: FieldSums,
 }
 
-/// Returns the paths of the fields that `decoded` has lost from `bytes`.
-pub(super) fn find<T: Serialize + DeserializeOwned>(bytes: &[u8], decoded: &T, wanted: Wanted) -> Vec<String> {
+/// Returns the fields that `decoded` has lost from `bytes`.
+pub(super) fn find<T: Serialize + DeserializeOwned>(bytes: &[u8], decoded: &T, wanted: Wanted) -> Vec<Dropped> {
     compare(bytes, decoded).map(|difference| difference.dropped(wanted)).unwrap_or_default()
 }
 
@@ -64,13 +92,12 @@ pub(super) fn compare<'a, T: Serialize>(mut bytes: &'a [u8], decoded: &T) -> Opt
     Some(Difference { decoded: PhantomData, stored, again, before, kept, known: state_hash::by_field(decoded) })
 }
 
-impl<T: DeserializeOwned> Difference<'_, T> {
-    /// The paths of the stored fields that the type does not know.
-    pub(super) fn dropped(&self, wanted: Wanted) -> Vec<String> {
-        let Self { stored, before, kept, known, .. } = self;
+impl<T: Serialize + DeserializeOwned> Difference<'_, T> {
+    /// The stored fields that the type seems not to know.
+    pub(super) fn dropped(&self, wanted: Wanted) -> Vec<Dropped> {
+        let Self { stored, before, kept, .. } = self;
         let mut suspects = Vec::new();
-        let mut dropped: Vec<Vec<&str>> = Vec::new();
-        let mut unread: Vec<Vec<&str>> = Vec::new();
+        let mut dropped: Vec<(Vec<&str>, Evidence)> = Vec::new();
 
         visit_fields(*stored, 0, &mut Vec::new(), &mut |Field { place, path, value, record }| {
             // Another variant may have a field of the same name.
@@ -83,23 +110,43 @@ impl<T: DeserializeOwned> Difference<'_, T> {
 
             // One record speaks for all of its collection.
             let kind = (path.len(), path.last().copied());
-            let is_decided = dropped.iter().chain(&unread).any(|outer| path.starts_with(outer));
-            if is_decided || suspects.contains(&kind) || known.omits(path) {
+            if suspects.contains(&kind) || dropped.iter().any(|(outer, _)| path.starts_with(outer)) {
                 return;
             }
             suspects.push(kind);
 
-            if !is_ignored::<T>(*stored, value) {
-                return;
-            }
-            if is_ignored::<T>(*stored, record) {
-                unread.extend(path.split_last().map(|(_, outer)| outer.to_vec()));
-            } else {
-                dropped.push(path.to_vec());
+            if let Ok(probed) = with_nonsense::<T>(*stored, value) {
+                dropped.push((path.to_vec(), self.weigh(path, record, probed)));
             }
         });
 
-        dropped.iter().map(|path| format::printable(&path.join("."))).collect()
+        let named = |(path, evidence): (Vec<&str>, _)| Dropped { path: format::printable(&path.join(".")), evidence };
+        dropped.into_iter().map(named).collect()
+    }
+
+    /// `probed` is decoded with nonsense in the field at `path`, which is one of `record`.
+    fn weigh(&self, path: &[&str], record: Value<'_>, probed: T) -> Evidence {
+        if self.known.omits(path) {
+            return Evidence::Suspicion;
+        }
+
+        let is_unchanged = state_hash::by_field(&probed).difference(&self.known).is_none();
+        // A state may be too large for one more copy.
+        drop(probed);
+
+        // Without an error, the whole record is never read, or something around it has a fallback.
+        let Err(error) = with_nonsense::<T>(self.stored, record) else { return Evidence::Suspicion };
+        let error = error.to_string();
+        if let Some((_, name)) = error.split_once(UNTAGGED_ERROR) {
+            return Evidence::Untagged(name.to_owned());
+        }
+
+        let is_read_as_struct = STRUCT_ERRORS.iter().any(|words| error.contains(words));
+        if is_unchanged && is_read_as_struct && self.known.is_in_struct(path) {
+            Evidence::Proof
+        } else {
+            Evidence::Suspicion
+        }
     }
 
     /// The path of a field that is only stored, or only in the value. It may be empty, an alias or retired.
@@ -159,9 +206,10 @@ fn visit_fields<'a>(outer: Value<'a>, place: u64, path: &mut Vec<&'a str>, visit
     }
 }
 
-fn is_ignored<T: DeserializeOwned>(whole: Value<'_>, part: Value<'_>) -> bool {
+/// Decodes `whole` with nonsense in the place of `part`.
+fn with_nonsense<T: DeserializeOwned>(whole: Value<'_>, part: Value<'_>) -> Result<T, rmp_serde::decode::Error> {
     let mut changed = whole.0.to_vec();
     changed.splice(whole.place_of(part.0), NONSENSE);
 
-    rmp_serde::from_slice::<T>(&changed).is_ok()
+    rmp_serde::from_slice(&changed)
 }

@@ -24,13 +24,28 @@ struct Field {
     sum: u64,
     /// How many `Some` within it are encoded like `None`.
     empty_somes: u64,
-    /// How many structs are in it, apart from those in its children.
-    records: u64,
+    /// How many structs of each name are in it, apart from those in its children.
+    records: BTreeMap<&'static str, u64>,
+    /// Whether a record with `flatten` is in it. That is written as a map, which does not say what it omits.
+    is_flattened: bool,
     /// How many records have this field, whether they write it or not.
     owners: u64,
     /// Whether `skip_serializing_if` has left it out of some record.
     is_omitted: bool,
     children: Vec<(&'static str, FieldNumber)>,
+}
+
+impl Field {
+    fn record_count(&self) -> u64 {
+        self.records.values().sum()
+    }
+}
+
+/// A type of the records in some field, of which a copy has as many, but with fewer fields.
+pub(super) struct Narrowed {
+    pub(super) name: &'static str,
+    /// Whether some of them have another name in the copy.
+    pub(super) is_replaced: bool,
 }
 
 impl FieldSums {
@@ -62,9 +77,15 @@ impl FieldSums {
         }
     }
 
-    pub(super) fn note_record(&mut self, field: FieldNumber) {
+    pub(super) fn note_record(&mut self, field: FieldNumber, name: &'static str) {
         if let Some(field) = self.0.get_mut(field.0) {
-            field.records += 1;
+            *field.records.entry(name).or_default() += 1;
+        }
+    }
+
+    pub(super) fn note_flattened(&mut self, field: FieldNumber) {
+        if let Some(field) = self.0.get_mut(field.0) {
+            field.is_flattened = true;
         }
     }
 
@@ -75,24 +96,49 @@ impl FieldSums {
         }
     }
 
-    /// Whether the value has the field at `path`, and has left it out. The path may also have variants and the keys of maps.
+    /// Whether the value may have the field at `path`, and have left it out. Any field of that name counts, since the path may
+    /// have aliases.
     pub(super) fn omits(&self, path: &[&str]) -> bool {
-        let Some((name, outer)) = path.split_last() else { return false };
-
-        let parent = outer.iter().fold(ROOT, |parent, name| self.child(parent, name).unwrap_or(parent));
-        self.field(parent, name).is_some_and(|field| field.is_omitted)
+        let namesake = |parent| self.field(FieldNumber(parent), path.last()?);
+        (0..self.0.len()).filter_map(namesake).any(|field| field.is_omitted)
     }
 
-    /// Whether `copy` has all records of some field, and fewer of them have one of their fields. Those are of another type then.
-    pub(super) fn has_narrower_records(&self, copy: &Self) -> bool {
+    /// Whether the record around `path` is written as a struct, outside any flattened type. The path may also have variants and
+    /// the keys of maps.
+    pub(super) fn is_in_struct(&self, path: &[&str]) -> bool {
+        let Some((_, outer)) = path.split_last() else { return false };
+        let is_flattened = |field: FieldNumber| self.0.get(field.0).is_some_and(|field| field.is_flattened);
+
+        let mut parent = ROOT;
+        for name in outer {
+            if is_flattened(parent) {
+                return false;
+            }
+            parent = self.child(parent, name).unwrap_or(parent);
+        }
+
+        self.0.get(parent.0).is_some_and(|parent| !parent.is_flattened && parent.record_count() > 0)
+    }
+
+    /// The types in those fields of which `copy` has all records, while fewer of them have one of their fields.
+    pub(super) fn narrowed_in(&self, copy: &Self) -> Vec<Narrowed> {
         let copied: BTreeMap<u64, &Field> = copy.0.iter().map(|field| (field.place, field)).collect();
         let has_lost_owners = |field: &Field| copied.get(&field.place).map_or(0, |copy| copy.owners) < field.owners;
 
-        self.0.iter().any(|parent| {
-            let has_all_records = copied.get(&parent.place).is_some_and(|copy| copy.records >= parent.records);
+        let mut narrowed = Vec::new();
+        for parent in &self.0 {
+            let Some(copy) = copied.get(&parent.place) else { continue };
             let mut children = parent.children.iter().filter_map(|(_, child)| self.0.get(child.0));
-            has_all_records && children.any(has_lost_owners)
-        })
+            if copy.record_count() < parent.record_count() || !children.any(has_lost_owners) {
+                continue;
+            }
+
+            for (&name, count) in &parent.records {
+                let is_replaced = copy.records.get(name).is_none_or(|copied| copied < count);
+                narrowed.push(Narrowed { name, is_replaced });
+            }
+        }
+        narrowed
     }
 
     /// Names the innermost field in which the two values differ, if they do.

@@ -319,6 +319,10 @@ impl<A: App> AnyTyped for Typed<A> {
         self.losses.take_paths()
     }
 
+    fn is_proven_unknown(&self, path: &str) -> bool {
+        self.losses.is_proven(path)
+    }
+
     fn unshared_field(&self) -> Option<String> {
         self.losses.unshared_field.clone()
     }

@@ -7,8 +7,8 @@ use bytes::Bytes;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::dropped_fields::{self, Wanted};
-use super::field_sums::FieldSums;
+use super::dropped_fields::{self, Dropped, Evidence, Wanted};
+use super::field_sums::{FieldSums, Narrowed};
 use super::sessions::StoredSession;
 use super::state_hash::MAX_DEPTH;
 use super::{format, state_hash};
@@ -52,12 +52,9 @@ fn read_back<A: Serialize + DeserializeOwned>(bytes: Bytes, original: &FieldSums
     let app = format::decode::<A>(state)?;
     let copy = state_hash::by_field(&app);
 
-    // The search takes long, and a state that survives hardly ever needs it.
-    if original.has_narrower_records(&copy)
-        && let Some(path) = dropped_fields::find(state, &app, Wanted::WithData).first()
-    {
+    if let Some(path) = lost_to_another_variant(state, &app, &original.narrowed_in(&copy)) {
         return Err(format!(
-            "the field `{path}` is lost, as its record comes back as another type, such as an earlier variant of an untagged enum"
+            "the field `{path}` is lost, as its record comes back as another type, an earlier variant of an untagged enum"
         ));
     }
 
@@ -65,6 +62,25 @@ fn read_back<A: Serialize + DeserializeOwned>(bytes: Bytes, original: &FieldSums
         Some(field) => Err(format!("{field} has a `Some` that comes back as `None`")),
         None => Ok(Readable { bytes, changed: original.difference(&copy) }),
     }
+}
+
+/// The path of a field of `state` that `copy` lacks, because an untagged enum has chosen another variant.
+fn lost_to_another_variant<A: Serialize + DeserializeOwned>(
+    state: &[u8],
+    copy: &A,
+    narrowed: &[Narrowed],
+) -> Option<String> {
+    // The search takes long, and a state that survives hardly ever needs it.
+    if narrowed.is_empty() {
+        return None;
+    }
+
+    // A hand-written `Serialize` may leave out a field too. But its record keeps its name, and is not the enum itself.
+    let is_lost = |dropped: &Dropped| match &dropped.evidence {
+        Evidence::Untagged(name) => narrowed.iter().any(|record| record.is_replaced || record.name == name),
+        Evidence::Suspicion | Evidence::Proof => false,
+    };
+    dropped_fields::find(state, copy, Wanted::WithData).into_iter().find(is_lost).map(|dropped| dropped.path)
 }
 
 /// Hashes `app` and some copies of it. If those differ from it, two sound replicas may differ too.

@@ -140,9 +140,9 @@ impl<'a> Hasher<'a> {
     }
 
     /// Begins a value with named fields.
-    fn record(self, tag: &str) -> Result<Parts<'a>, NoHash> {
+    fn record(self, name: &'static str, tag: &str) -> Result<Parts<'a>, NoHash> {
         if let Some(field) = self.field {
-            self.walk.fields.borrow_mut().note_record(field);
+            self.walk.fields.borrow_mut().note_record(field, name);
         }
         self.parts(tag)
     }
@@ -259,22 +259,26 @@ impl<'a> Serializer for Hasher<'a> {
         self.parts(variant)
     }
 
-    fn serialize_map(self, _: Option<usize>) -> Result<Parts<'a>, NoHash> {
+    fn serialize_map(self, length: Option<usize>) -> Result<Parts<'a>, NoHash> {
+        // A collection knows its length.
+        if let Some(field) = self.field.filter(|_| length.is_none()) {
+            self.walk.fields.borrow_mut().note_flattened(field);
+        }
         self.parts("")
     }
 
-    fn serialize_struct(self, _: &'static str, _: usize) -> Result<Parts<'a>, NoHash> {
-        self.record("")
+    fn serialize_struct(self, name: &'static str, _: usize) -> Result<Parts<'a>, NoHash> {
+        self.record(name, "")
     }
 
     fn serialize_struct_variant(
         self,
-        _: &'static str,
+        name: &'static str,
         _: u32,
         variant: &'static str,
         _: usize,
     ) -> Result<Parts<'a>, NoHash> {
-        self.record(variant)
+        self.record(name, variant)
     }
 
     /// As in MessagePack, so that the hash covers what a snapshot holds.

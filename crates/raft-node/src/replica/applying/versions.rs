@@ -22,10 +22,18 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
     }
 
-    /// Reports the fields that the machine has dropped, and halts an upgrade for them. Must precede a snapshot and a state hash.
+    /// Reports the fields that the machine has dropped, and halts an upgrade on proof. Must precede a snapshot and a state hash.
     pub(super) fn handle_dropped_fields(&mut self) {
         let Some(typed) = self.machine.typed() else { return };
-        let paths = typed.take_dropped_fields();
+
+        let mut paths = Vec::new();
+        for path in typed.take_dropped_fields() {
+            if typed.is_proven_unknown(&path) {
+                paths.push(path);
+            } else {
+                self.shared.events.push(NodeEvent::FieldDropped { path, halts_upgrade: false });
+            }
+        }
         if paths.is_empty() && self.shared.dropped_data.is_none() {
             return;
         }
