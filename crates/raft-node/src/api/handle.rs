@@ -299,8 +299,8 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
     /// Subscribes to the node's events: elections, step-downs, rejections, each with its reason. The stream ends with
     /// the node. A subscriber that lags more than 256 events behind misses the oldest.
     ///
-    /// Each earlier [`FieldDropped`](NodeEvent::FieldDropped) and [`StateChanges`](NodeEvent::StateChanges) is sent again, to all
-    /// subscribers.
+    /// A [`FieldDropped`](NodeEvent::FieldDropped) or [`StateChanges`](NodeEvent::StateChanges) that was sent while nobody
+    /// subscribed goes to the next subscriber, unless it tells of a halt that has ended.
     #[must_use]
     pub fn events(&self) -> broadcast::Receiver<NodeEvent> {
         self.node.events.subscribe()

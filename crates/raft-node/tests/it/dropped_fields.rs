@@ -9,6 +9,7 @@ use raft_node::{
 };
 use serde::{Deserialize, Serialize};
 use tempfile::TempDir;
+use tokio::sync::broadcast;
 
 use crate::apps::AppCluster;
 use crate::cluster::n;
@@ -200,21 +201,44 @@ fn a_field_that_its_own_version_does_not_read_gets_no_warning() {
     assert_eq!(dropped_by::<Traced, _>([command].into_iter()), [""; 0]);
 }
 
-#[tokio::test]
-async fn a_late_subscriber_learns_of_a_dropped_field() {
-    let directory = TempDir::new().unwrap();
-    let old = Node::start(single_node_config(&directory), Typed::new(cell::<Noted>(0))).unwrap();
+/// Starts a node that has halted its upgrade before anybody could subscribe.
+async fn halted_node(directory: &TempDir) -> Node<Typed<Cell<Plain>>> {
+    let old = Node::start(single_node_config(directory), Typed::new(cell::<Noted>(0))).unwrap();
     old.handle().call(noted(Some("knock")), TIMEOUT).await.unwrap();
     old.shutdown().await.unwrap();
 
-    let new = Node::start(single_node_config(&directory), Typed::new(cell::<Plain>(1))).unwrap();
+    let new = Node::start(single_node_config(directory), Typed::new(cell::<Plain>(1))).unwrap();
     // The node has replayed its log then, and has sent the events of that.
     new.handle().read(TIMEOUT, |_| ()).await.unwrap();
     new.handle().call(Plain::default(), TIMEOUT).await.unwrap();
+    new
+}
 
-    let mut events = new.handle().events();
-    let mut received = std::iter::from_fn(|| events.try_recv().ok());
-    assert!(received.any(|event| matches!(event, NodeEvent::FieldDropped { halts_upgrade: true, .. })));
+fn halts_received(events: &mut broadcast::Receiver<NodeEvent>) -> usize {
+    let received = std::iter::from_fn(|| events.try_recv().ok());
+    received.filter(|event| matches!(event, NodeEvent::FieldDropped { halts_upgrade: true, .. })).count()
+}
+
+#[tokio::test]
+async fn a_late_subscriber_learns_of_a_dropped_field_once() {
+    let directory = TempDir::new().unwrap();
+    let node = halted_node(&directory).await;
+
+    let mut first = node.handle().events();
+    let mut second = node.handle().events();
+    assert_eq!(halts_received(&mut first), 1);
+    assert_eq!(halts_received(&mut second), 0);
+}
+
+#[tokio::test]
+async fn a_late_subscriber_is_not_told_of_a_halt_that_has_ended() {
+    let directory = TempDir::new().unwrap();
+    let elsewhere = TempDir::new().unwrap();
+    let node = halted_node(&directory).await;
+
+    node.handle().backup(elsewhere.path().join("backup"), TIMEOUT).await.unwrap();
+    eventually(async || node.handle().with_service(|_, replica| replica.feature_level()).await.unwrap() == 1).await;
+    assert_eq!(halts_received(&mut node.handle().events()), 0);
 }
 
 /// Three nodes with a note in the snapshots of some, and in the logs of the others.

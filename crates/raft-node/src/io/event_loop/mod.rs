@@ -152,6 +152,9 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
         publish(&self.applied, self.server.replica().applied_index());
         publish(&self.awaited_level, self.server.replica().awaited_level());
         self.pulse.set_sole_server(self.server.replica().configuration().is_some_and(|members| members.len() == 1));
+        if !self.server.replica().has_halted_upgrade() {
+            self.events.forget_halt();
+        }
 
         self.collector.note_state(began, self.server.replica());
         self.logger.log_due(began);

@@ -22,6 +22,11 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
     }
 
+    /// Whether this server keeps its log and holds the feature level, because it has dropped data.
+    pub(crate) fn has_halted_upgrade(&self) -> bool {
+        self.shared.has_halted_upgrade()
+    }
+
     /// Reports the fields that the machine has dropped, and halts an upgrade on proof. Must precede a snapshot and a state hash.
     pub(super) fn handle_dropped_fields(&mut self) {
         let Some(typed) = self.machine.typed() else { return };
