@@ -300,7 +300,7 @@ impl<M: StateMachine, S: Service<M>> Handle<M, S> {
     /// the node. A subscriber that lags more than 256 events behind misses the oldest.
     ///
     /// A [`FieldDropped`](NodeEvent::FieldDropped) or [`StateChanges`](NodeEvent::StateChanges) that was sent while nobody
-    /// subscribed goes to the next subscriber, unless it tells of a halt that has ended.
+    /// subscribed goes to the next subscriber, unless it reports a halt that has ended.
     #[must_use]
     pub fn events(&self) -> broadcast::Receiver<NodeEvent> {
         self.node.events.subscribe()
