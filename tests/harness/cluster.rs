@@ -176,6 +176,13 @@ impl Cluster {
         leader_in(&status).expect("there is a leader")
     }
 
+    /// Waits until every node is at the highest feature level. Before that, the writes of the HTTP and etcd APIs wait.
+    pub fn wait_for_feature_level(&self) {
+        for node in &self.nodes {
+            node.wait_for_log(&format!("feature level {}", kv_store::FEATURE_LEVEL));
+        }
+    }
+
     /// Waits until all nodes have the same state. Returns its hash.
     ///
     /// # Panics

@@ -146,13 +146,6 @@ impl Stage {
         Self { watch: None, cluster }
     }
 
-    /// Waits until the cluster accepts every kind of write, as it does by the time a reader has typed a command.
-    fn wait_for_feature_level(&mut self) {
-        for id in self.cluster.ids() {
-            self.cluster.node(id).wait_for_log(&format!("feature level {}", kv_store::FEATURE_LEVEL));
-        }
-    }
-
     /// Carries out a command of `cargo xtask cluster` on this cluster. `local_cluster` tests the commands themselves.
     fn control(&mut self, words: &str) {
         match words.split_whitespace().collect::<Vec<_>>().as_slice() {
@@ -225,7 +218,7 @@ fn example_sessions_show_the_real_output() {
             // A stopped node's log shows where the level has risen.
             let depends_on_level = |step: &Step| step.needs_curl() || step.command.starts_with("raftd ");
             if page.ends_with(TUTORIAL) || session.iter().any(depends_on_level) {
-                stage.wait_for_feature_level();
+                stage.cluster.wait_for_feature_level();
             }
             // Later steps may depend on one that cannot be played.
             for step in session.iter().take_while(|step| !step.needs_curl() || has_or_skips("curl")) {

@@ -35,6 +35,7 @@ fn response_of(mut stream: TcpStream) -> String {
 #[test]
 fn a_waiting_write_is_withdrawn_if_its_client_times_out_but_not_if_it_closes_at_once() {
     let mut cluster = Cluster::start_with(3, &["--election-timeout", "10s..20s"]);
+    cluster.wait_for_feature_level();
     let leader = cluster.leader();
     let followers = Vec::from_iter(cluster.ids().into_iter().filter(|id| *id != leader));
 
