@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::{ClusterCommand, Listing, Op, Put, PutLease, Quoted, Read, Shortened, Survey, Txn, Write};
+use super::{ClusterCommand, Keys, Listing, Op, Put, PutLease, Quoted, Read, Shortened, Survey, Txn, Write};
 
 /// What the live view shows of an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,8 +59,11 @@ impl Write {
 
     pub(crate) fn summary(&self) -> Summary<'_> {
         match self {
-            Self::Op(Op::Put(put)) => Summary::of_value("set", &put.key, put.value.as_deref().unwrap_or_default()),
-            Self::Op(Op::Delete(keys)) => Summary::of_key("del", keys.start()),
+            Self::Op(Op::Put(Put { key, value: Some(value), .. })) => Summary::of_value("set", key, value),
+            Self::Op(Op::Put(Put { key, value: None, .. })) => Summary::of_key("touch", key),
+            Self::Op(Op::Delete(Keys::Key(key))) => Summary::of_key("del", key),
+            Self::Op(Op::Delete(Keys::Prefix(prefix))) => Summary::of_key("del-prefix", prefix),
+            Self::Op(Op::Delete(Keys::Range { from, .. })) => Summary::of_key("del-range", from),
             Self::Op(Op::Increment { key, .. }) => Summary::of_key("incr", key),
             Self::Op(Op::Get(_) | Op::GetAt(..) | Op::Txn(_)) | Self::Outlined(..) => Summary::named("txn"),
             Self::GrantLease { .. } => Summary::named("grant"),
@@ -135,7 +138,16 @@ impl ClusterCommand {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::Keys;
+
+    #[test]
+    fn a_summary_does_not_pass_a_write_off_as_another() {
+        let name = |op| Write::Op(op).summary().name;
+        assert_eq!(name(Op::Put(Put::new("a", ""))), "set");
+        assert_eq!(name(Op::Put(Put { value: None, ..Put::new("a", "") })), "touch");
+        assert_eq!(name(Op::Delete(Keys::Key("a".into()))), "del");
+        assert_eq!(name(Op::Delete(Keys::Prefix("a".into()))), "del-prefix");
+        assert_eq!(name(Op::Delete(Keys::range("a".into(), Some("c".into())))), "del-range");
+    }
 
     #[test]
     fn a_transaction_names_its_keys_and_no_value() {
