@@ -9,6 +9,7 @@ mod costs;
 mod fuzz;
 mod mutants;
 mod node;
+mod numbers;
 mod package;
 mod platform;
 mod playground;
@@ -93,5 +94,32 @@ fn main() -> ExitCode {
             eprintln!("error: {error:#}");
             ExitCode::FAILURE
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::{Arg, Command, CommandFactory};
+
+    use super::*;
+
+    /// The errors for a word that is no number, of all arguments that a user can see.
+    fn errors(command: &Command) -> Vec<String> {
+        let error = |argument: &Arg| {
+            let alone = Arg::new("value").value_parser(argument.get_value_parser().clone());
+            let error = Command::new("test").arg(alone).try_get_matches_from(["test", "x"]).err()?;
+            Some(format!("{} {}: {error}", command.get_name(), argument.get_id()))
+        };
+        let visible = command.get_subcommands().filter(|subcommand| !subcommand.is_hide_set());
+        command.get_arguments().filter_map(error).chain(visible.flat_map(errors)).collect()
+    }
+
+    #[test]
+    fn an_invalid_number_is_told_what_is_expected() {
+        let mut errors = errors(&Arguments::command());
+        assert!(errors.iter().any(|error| error.starts_with("resume id: ") && error.contains("such as 1 or n1")));
+
+        errors.retain(|error| error.contains("invalid digit") || error.contains("invalid float"));
+        assert_eq!(errors, [""; 0]);
     }
 }

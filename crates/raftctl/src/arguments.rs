@@ -117,6 +117,13 @@ pub(crate) fn number<T: FromStr>(text: &[u8]) -> Option<T> {
     str::from_utf8(text).ok()?.parse().ok()
 }
 
+/// Parses `1`, or `n1` as the prompt and the logs name that node.
+pub(crate) fn node_id(text: &[u8]) -> Result<u64, String> {
+    let digits = if let [b'n' | b'N', digits @ ..] = text { digits } else { text };
+    let id = number(digits).filter(|id| *id > 0);
+    id.ok_or_else(|| format!("invalid node ID {}: expected one that `status` lists", printable(text)))
+}
+
 /// Parses a TTL, in milliseconds.
 pub(crate) fn time_to_live(text: &[u8]) -> Result<u64, String> {
     let ttl_ms = duration(text).and_then(|ttl| u64::try_from(ttl.as_millis()).ok());

@@ -69,7 +69,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_delimiter = ',', value_name = "PART,..")]
     only: Vec<Part>,
     /// Number of rounds; in each, every system is measured once
-    #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u64).range(1..=20))]
+    #[arg(long, value_name = "N", default_value_t = 3, value_parser = crate::numbers::within(1..=20_u64))]
     rounds: u64,
     /// Measure one short round of a plain release build, as a check; the page goes to target/bench
     #[arg(long)]

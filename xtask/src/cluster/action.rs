@@ -8,6 +8,7 @@ use super::folder::Folder;
 use super::links::{Link, MAX_DELAY_MS, Selection};
 use super::sieve::MessageKind;
 use super::{command, view};
+use crate::numbers::{node_id, within};
 
 /// A command for a running cluster.
 #[derive(Subcommand)]
@@ -32,6 +33,7 @@ pub(crate) enum Action {
     /// Resume a paused node
     Resume {
         /// Node ID
+        #[arg(value_parser = node_id)]
         id: u64,
     },
     /// Cut the link between two nodes: packets are dropped silently
@@ -48,7 +50,7 @@ pub(crate) enum Action {
     /// Delay the messages between nodes
     Delay {
         /// Milliseconds in each direction; 0 ends the delay
-        #[arg(value_parser = clap::value_parser!(u32).range(..=i64::from(MAX_DELAY_MS)))]
+        #[arg(value_parser = delay_ms)]
         ms: u32,
         /// `A-B` or `'A>B'`, as for `cut` [default: all links]
         #[arg(value_name = "A-B")]
@@ -73,8 +75,15 @@ pub(crate) enum Action {
     /// Remove a node from the cluster, stop it and delete its data
     Remove {
         /// Node ID
+        #[arg(value_parser = node_id)]
         id: u64,
     },
+}
+
+/// Parses `40` or `40ms`.
+fn delay_ms(text: &str) -> Result<u32, String> {
+    let number = text.strip_suffix("ms").unwrap_or(text);
+    within(0..=MAX_DELAY_MS)(number).map_err(|expected| format!("{expected}, in milliseconds"))
 }
 
 /// A node, by ID or by role.
@@ -91,7 +100,7 @@ impl std::str::FromStr for Target {
         if text.eq_ignore_ascii_case("leader") {
             return Ok(Self::Leader);
         }
-        text.parse().map(Self::Id).map_err(|_| "expected a node ID or `leader`".to_owned())
+        node_id(text).map(Self::Id).map_err(|expected| format!("{expected}, or `leader`"))
     }
 }
 

@@ -19,6 +19,7 @@ use serde::{Deserialize, Serialize};
 use super::formation::Formation;
 use super::proxy::{Condition, Proxy};
 use super::sieve::MessageKind;
+use crate::numbers::node_id;
 
 /// Far beyond an election timeout; a longer delay would show nothing new.
 pub(crate) const MAX_DELAY_MS: u32 = 1000;
@@ -98,7 +99,7 @@ impl FromStr for Selection {
         let middle = text.find(['-', '>']).ok_or_else(expected)?;
         let (from, rest) = text.split_at(middle);
         let (way, to) = rest.split_at(1);
-        let id = |text: &str| text.parse().map_err(|_| expected());
+        let id = |text: &str| node_id(text).map_err(|_| expected());
         let (from, to): (u64, u64) = (id(from)?, id(to)?);
         if from == to {
             return Err(no_link_to_itself(from));
@@ -246,7 +247,10 @@ mod tests {
     fn invalid_selections_are_rejected() {
         assert_eq!("1-3".parse(), Ok(Selection::Between(1, 3)));
         assert_eq!("3>1".parse(), Ok(Selection::OneWay(Link { from: 3, to: 1 })));
-        for bad in ["", "1", "1-", "-2", ">", "1-2-3", "1->2", "1>>2", "1<2", "a-b", "leader-2", "1 - 2", "1,2"] {
+        assert_eq!("n1-N3".parse(), Ok(Selection::Between(1, 3)));
+        assert_eq!("n3>n1".parse(), Ok(Selection::OneWay(Link { from: 3, to: 1 })));
+        for bad in ["", "1", "n-n", "1-", "-2", ">", "1-2-3", "1->2", "1>>2", "1<2", "a-b", "leader-2", "1 - 2", "1,2"]
+        {
             assert!(bad.parse::<Selection>().unwrap_err().contains("expected two node IDs"), "{bad:?}");
         }
         assert!("1-3".parse::<Link>().unwrap_err().contains("expected one direction"));

@@ -5,6 +5,7 @@ use std::time::Duration;
 use kv_client::{Overview, ScanRequest};
 use tokio::time::{Instant, sleep};
 
+use crate::arguments::node_id;
 use crate::error::{CommandError, FailureKind};
 use crate::output::json::{Json, json};
 use crate::output::text::Text;
@@ -21,7 +22,7 @@ pub(super) const COMMANDS: &[Spec] = &[Spec {
             ready, as by its /readyz; else the code of the failure. It writes nothing. Between two\n\
             restarts, use --without. For health probes: `status` also succeeds without a leader.",
     examples: &["health", "health --without 2"],
-    parse: |arguments| Ok(Box::new(CheckHealth { without: arguments.optional_number("--without", 1, u64::MAX)? })),
+    parse: |arguments| Ok(Box::new(CheckHealth { without: arguments.value("--without").map(node_id).transpose()? })),
     ..Spec::DEFAULT
 }];
 

@@ -2,7 +2,7 @@
 
 use kv_client::{Leadership, MemberAddresses, MemberChange, Members};
 
-use crate::arguments::{Arguments, number};
+use crate::arguments::{Arguments, node_id};
 use crate::error::CommandError;
 use crate::output::escape::harmless;
 use crate::output::json::{Json, joined, json, optional};
@@ -43,11 +43,6 @@ pub(super) const COMMANDS: &[Spec] = &[
         ..Spec::DEFAULT
     },
 ];
-
-fn node_id(text: &[u8]) -> Result<u64, String> {
-    let id = number(text).filter(|id| *id > 0);
-    id.ok_or_else(|| format!("invalid node ID {}: expected one that `status` lists", printable(text)))
-}
 
 // --- member ----------------------------------------------------------------------------------------------------------
 

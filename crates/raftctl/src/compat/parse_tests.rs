@@ -114,7 +114,7 @@ fn members_are_listed_and_changed() {
         usage(line, "expected ID=HOST:PORT, as in");
     }
     usage("member add 0=h:1", "invalid node ID 0");
-    usage("member remove n3", "invalid node ID n3");
+    usage("member remove nn3", "invalid node ID nn3");
     usage("member remove 3 --wait", "--wait is a flag of `member add`");
 }
 

@@ -8,6 +8,7 @@ use clap::builder::BoolishValueParser;
 use clap::{ArgGroup, Args, Subcommand};
 use kv_client::{Client, ClientBuilder, Credentials, Password, PasswordError, Tls};
 use raft_core::ClusterId;
+use raftd_syntax::units::parse_number;
 
 use super::name::parse_cluster;
 use super::time::{WallTime, parse_period};
@@ -166,7 +167,7 @@ pub(super) struct PruneFlags {
 #[command(group = ArgGroup::new("moment").required(true))]
 pub(super) struct ExtractFlags {
     /// The state right after this entry
-    #[arg(long, group = "moment", value_name = "I")]
+    #[arg(long, group = "moment", value_name = "I", value_parser = parse_number)]
     pub(super) index: Option<u64>,
     /// The state right before this time, such as "10m ago" or "2026-03-02 14:06 UTC"
     #[arg(long, group = "moment", value_name = "TIME")]
@@ -175,10 +176,17 @@ pub(super) struct ExtractFlags {
     #[arg(long, group = "moment")]
     pub(super) latest: bool,
     /// Only what this entry has removed, for `raftctl revert --from-backup`
-    #[arg(long, group = "moment", value_name = "I", value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(long, group = "moment", value_name = "I", value_parser = parse_entry)]
     pub(super) removed_by: Option<u64>,
     /// The backup file, which must not exist
     pub(super) file: PathBuf,
     #[command(flatten)]
     pub(super) cluster: ClusterChoice,
+}
+
+fn parse_entry(text: &str) -> Result<u64, &'static str> {
+    text.parse()
+        .ok()
+        .filter(|index| *index > 0)
+        .ok_or("expected the index of an entry, as `raftd archive log` prints it")
 }
