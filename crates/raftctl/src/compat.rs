@@ -112,7 +112,7 @@ pub mod txn {
     /// # Errors
     /// Names the column, and what was expected there.
     pub fn parse(text: &[u8]) -> Result<Transaction, String> {
-        let transaction = syntax::parse(text)?.first_form();
+        let transaction = syntax::parse(text)?.txn.to_v1();
         transaction.ok_or_else(|| "a `Transaction` cannot express this; programs can use `kv_client::Txn`".to_owned())
     }
 }

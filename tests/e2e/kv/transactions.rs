@@ -24,12 +24,34 @@ fn a_transaction_is_atomic() {
         "results": [{"op": "get", "found": false, "key": "missing"}]});
     assert_eq!((otherwise.code, otherwise.json()), (1, expected));
 
-    let many = |count: usize| format!("then {}", "get a;".repeat(count));
-    ctl.run(&["txn", &many(128)]).done();
-    let line = failed(&ctl.run(&["txn", &many(129)]), 2, "too_large");
-    assert_eq!(line["maybe_applied"], json!(false));
     let line = failed(&ctl.run(&["txn", "if value(a) = 1 then get a"]), 2, "usage");
     assert!(line["message"].as_str().is_some_and(|text| text.contains("column 13")), "{line}");
+}
+
+/// Only a transaction without the `incr` can travel in the first release's form.
+#[test]
+fn the_number_of_operations_has_one_limit_in_both_forms() {
+    let cluster = Cluster::start(1);
+    let mut script = cluster.ctl().with_switch("--keep-going").script();
+    for rest in ["", "incr n"] {
+        let mut sets = |count: usize| script.ask(&format!("txn 'then {} {rest}'", "set a 1;".repeat(count)));
+        assert_eq!(sets(128)["ok"], true);
+        assert_eq!(sets(129)["ok"], true);
+
+        let refused = sets(65_537);
+        assert_eq!((&refused["error"], &refused["maybe_applied"]), (&json!("too_large"), &json!(false)));
+        assert!(refused["message"].as_str().unwrap().contains("65536"), "{refused}");
+    }
+    assert_eq!(script.ask("get n")["value"], "2");
+}
+
+#[test]
+fn a_transaction_that_the_first_release_could_run_needs_no_feature_level() {
+    let cluster = Cluster::start_with(1, &["--max-feature-level", "0"]);
+    let ctl = cluster.ctl();
+    assert_eq!(ctl.run(&["txn", "then set a 1; scan a"]).done()["results"][1]["items"][0]["value"], "1");
+    assert_eq!(done(&ctl, "get a")["version"], 1);
+    failed(&ctl.run(&["txn", &format!("then {}", "get a;".repeat(129))]), 2, "too_large");
 }
 
 #[test]

@@ -17,12 +17,17 @@ fn a_large_value_from_standard_input_is_written_and_read_like_any_other() {
     let once = ctl.run(&["txn", "then get k; set seen 1"]).done();
     assert!(once["results"][0]["value"].as_str().unwrap().as_bytes() == &value[1..]);
     assert_eq!(done(&ctl, "get seen")["version"], 1, "the refused attempt has written nothing");
-    assert_eq!(ctl.run(&["txn", "then get k; get k"]).json()["error"], "too_large");
     assert_eq!(ended(&ctl, "set k v --large --if-absent", 1)["set"], false);
     done(&ctl, "set l v");
     assert_eq!(done(&ctl, "scan --to z")["next"], "l");
-    let twice = ctl.run(&["txn", "then get k; get k; incr n"]).done();
-    assert!(twice["results"][0]["found"] == true && twice["results"][1] == twice["results"][0]);
+
+    for rest in ["", "incr n"] {
+        let twice = ctl.run(&["txn", &format!("then get k; get k; {rest}")]).done();
+        assert!(twice["results"][0]["found"] == true && twice["results"][1] == twice["results"][0]);
+
+        let scanned = ctl.run(&["txn", &format!("then get k; scan k; {rest}")]).done();
+        assert!(scanned["results"][1]["items"][0]["value"] == twice["results"][0]["value"]);
+    }
 }
 
 /// One line for each command that can write `value`.

@@ -2,7 +2,9 @@
 
 pub(crate) mod syntax;
 
-use kv_client::{Get, Keys, Op, OpPage, OpResult, Operation, OperationResult, Put, Refusal, Transaction, Txn};
+use kv_client::{
+    ErrorKind, Get, Keys, Op, OpPage, OpResponse, OpResult, Operation, OperationResult, Put, Transaction, Txn,
+};
 
 use super::kv::{Value, found_fields, increment_fields, is_large, is_unsupported, write_error};
 use super::range::{Entry, page_fields};
@@ -35,7 +37,7 @@ pub(super) const COMMANDS: &[Spec] = &[Spec {
             meet the condition. If there is none, the condition is tested on an absent key,\n\
             which has version 0, the lease `none`, and a value that equals no other.\n\
             An operation sees the effects of earlier ones; a condition, even a nested one, does not.\n\
-            `if` and `else` are optional. Each list may have 128 conditions or operations.\n\
+            `if` and `else` are optional. There may be 65,536 conditions and operations in all.\n\
             Exit code 1 if the outermost conditions do not hold.",
     examples: &[
         "txn 'if value(a) == \"1\" && mod(b) < 7 then set b 2; get c else get a'",
@@ -52,38 +54,45 @@ pub(super) const COMMANDS: &[Spec] = &[Spec {
 #[derive(Debug)]
 pub(crate) struct Transact {
     pub(crate) txn: Txn,
-    /// Whether the text says `--large`. Such a transaction is never sent in the first form, whose reads have a lower limit.
-    pub(crate) says_large: bool,
 }
 
 impl Command for Transact {
     type Report = Transacted;
 
+    /// The first release's form takes one round trip, and works with every server. But its limits are lower, so the general form
+    /// takes over where they would show.
     async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Transacted, CommandError> {
-        let refused = match self.first_form() {
-            None => None,
-            Some(transaction) => match run_first_form(session, transaction).await {
-                // Nothing was applied. The general form has room for the largest value, so it can answer a single read.
-                Err(error) if error.refusal() == Some(&Refusal::AnswerTooLarge) && reads_once(&self.txn) => Some(error),
-                done => return Ok(done?),
-            },
-        };
         let op = Op::Txn(self.txn.clone());
-        let done = session.client().execute(op.clone()).await.map_err(|error| match refused {
-            Some(refused) if is_unsupported(&error) => refused.into(),
-            Some(_) | None => write_error(error, has_large_value(&op)),
-        })?;
-        let Some(Step::Nested { succeeded, results }) = step(&op, &mut done.results.into_iter()) else {
-            let message = "the transaction ran, but this raftctl cannot read its results; upgrade raftctl";
-            return Err(CommandError { maybe_applied: true, ..CommandError::new(FailureKind::Server, message) });
+        let Some(transaction) = self.txn.to_v1() else {
+            let done = session.client().execute(op.clone()).await;
+            return general_results(&op, done.map_err(|error| write_error(error, has_large_value(&op)))?);
         };
-        Ok(Transacted { succeeded, results, revision: done.revision.0 })
+
+        // A scan in the first form would end early instead of failing.
+        let mut refusal = None;
+        if !has_scan(&transaction) {
+            match run_first_form(session, &transaction).await {
+                Err(error) if error.kind() == ErrorKind::TooLarge && !error.maybe_applied() => refusal = Some(error),
+                done => return Ok(done?),
+            }
+        }
+
+        match session.client().execute(op.clone()).await {
+            Err(error) if is_unsupported(&error) && !error.maybe_applied() => match refusal {
+                Some(refusal) => Err(refusal.into()),
+                None => Ok(run_first_form(session, &transaction).await?),
+            },
+            done => general_results(&op, done?),
+        }
     }
 }
 
-/// Whether each branch of a transaction without nested ones has one read at most.
-fn reads_once(txn: &Txn) -> bool {
-    [&txn.then, &txn.otherwise].iter().all(|branch| branch.iter().filter(|op| op.only_reads()).count() <= 1)
+fn general_results(op: &Op, done: OpResponse) -> Result<Transacted, CommandError> {
+    let Some(Step::Nested { succeeded, results }) = step(op, &mut done.results.into_iter()) else {
+        let message = "the transaction ran, but this raftctl cannot read its results; upgrade raftctl";
+        return Err(CommandError { maybe_applied: true, ..CommandError::new(FailureKind::Server, message) });
+    };
+    Ok(Transacted { succeeded, results, revision: done.revision.0 })
 }
 
 fn has_large_value(op: &Op) -> bool {
@@ -123,15 +132,11 @@ fn read_step(get: &Get, OpPage { mut items, counted, next }: OpPage) -> Step {
 
 // --- the first release's form, which every server executes -----------------------------------------------------------
 
-impl Transact {
-    /// Returns the transaction in the first release's form, if that can express it. Unlike `Client::txn`, this includes
-    /// transactions that read keys, so that they keep working with old servers.
-    pub(crate) fn first_form(&self) -> Option<Transaction> {
-        self.txn.to_v1().filter(|_| !self.says_large)
-    }
+fn has_scan(Transaction { then, otherwise, .. }: &Transaction) -> bool {
+    then.iter().chain(otherwise).any(|operation| matches!(operation, Operation::Scan { .. }))
 }
 
-async fn run_first_form(session: &Session, transaction: Transaction) -> Result<Transacted, kv_client::Error> {
+async fn run_first_form(session: &Session, transaction: &Transaction) -> Result<Transacted, kv_client::Error> {
     let written = session.client().transact(transaction.clone()).await?;
     let succeeded = written.result.succeeded;
     let operations = if succeeded { &transaction.then } else { &transaction.otherwise };
@@ -252,7 +257,7 @@ mod tests {
     fn the_form_follows_from_the_size_of_the_values() {
         for text in ["then set k V", "then else set k V", "if value(k) == V then"] {
             let has_first_form = |size_bytes| {
-                syntax::parse(text.replace('V', &"v".repeat(size_bytes)).as_bytes()).unwrap().first_form().is_some()
+                syntax::parse(text.replace('V', &"v".repeat(size_bytes)).as_bytes()).unwrap().txn.to_v1().is_some()
             };
             assert!(has_first_form(MAX_VALUE_BYTES) && !has_first_form(MAX_VALUE_BYTES + 1), "{text}");
         }

@@ -241,7 +241,7 @@ impl Command {
         } else if let Some(Scan { prefix, from, to: None, limit, keys_only, revision }) = cloned(invocation) {
             Self::Scan { prefix, from, limit, keys_only, revision }
         } else if let Some(transact) = invocation.downcast::<Transact>() {
-            Self::Transact(transact.first_form()?)
+            Self::Transact(transact.txn.to_v1()?)
         } else if let Some(watch) = invocation.downcast::<Watch>() {
             Self::Watch { request: watch.first_form()?, count: watch.count }
         } else {

@@ -175,7 +175,7 @@ fn transact(Transaction { comparisons, then, otherwise }: Transaction) -> Transa
         then: then.into_iter().map(op).collect(),
         otherwise: otherwise.into_iter().map(op).collect(),
     };
-    Transact { txn, says_large: false }
+    Transact { txn }
 }
 
 fn transacted(Transacted { succeeded, results, revision }: Transacted) -> Answer {
@@ -202,6 +202,6 @@ mod tests {
         let text =
             b"if exists(a) && mod(b) < 7 then get a; set b 2; del c else del --prefix d; scan e --limit 3 --keys";
         let transaction = crate::txn::parse(text).unwrap();
-        assert_eq!(transact(transaction.clone()).first_form(), Some(transaction));
+        assert_eq!(transact(transaction.clone()).txn.to_v1(), Some(transaction));
     }
 }

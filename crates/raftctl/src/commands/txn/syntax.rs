@@ -18,11 +18,11 @@
 //! Words are separated by blanks and quoted as in [`crate::words`]; unquoted they have none of `( ) ; & = ! < > ' "`. A quoted
 //! `"then"` is an ordinary word. Errors name the column, counted in bytes from 1.
 //!
-//! `--from` and `--to` are accepted as short spellings of the bounds, and `--large` is accepted after the value of a `set`.
+//! `--from` and `--to` are accepted as short spellings of the bounds, and `--large` is ignored after the value of a `set`.
 
 use bytes::Bytes;
 use kv_client::{Compare, Condition, Get, Keys, Op, Put, PutLease, Relation, Revision, Test, Txn};
-use kv_store::ops::MAX_OP_DEPTH;
+use kv_store::protocol::MAX_LARGE_OP_DEPTH;
 
 use super::Transact;
 use crate::arguments::{lease_id, number, time_to_live};
@@ -62,10 +62,10 @@ const SIGNS: [&str; 10] = ["(", ")", ";", "&&", "==", "!=", "<=", ">=", "<", ">"
 /// # Errors
 /// Names the column, and what was expected there.
 pub(crate) fn parse(text: &[u8]) -> Result<Transact, String> {
-    let mut parser = Parser { tokens: tokens(text)?, at: 0, says_large: false };
+    let mut parser = Parser { tokens: tokens(text)?, at: 0 };
     let txn = parser.transaction(1)?;
     parser.expect_end()?;
-    Ok(Transact { txn, says_large: parser.says_large })
+    Ok(Transact { txn })
 }
 
 fn tokens(text: &[u8]) -> Result<Vec<Token>, String> {
@@ -99,8 +99,6 @@ struct Parser {
     /// The last one is [`Kind::End`].
     tokens: Vec<Token>,
     at: usize,
-    /// Whether a `set` has `--large`.
-    says_large: bool,
 }
 
 impl Parser {
@@ -217,8 +215,8 @@ impl Parser {
 
     /// Reads a transaction; the outermost one has `depth` 1.
     fn transaction(&mut self, depth: usize) -> Result<Txn, String> {
-        if depth > MAX_OP_DEPTH {
-            return Err(format!("column {}: transactions nest at most {MAX_OP_DEPTH} deep", self.peek().column));
+        if depth > MAX_LARGE_OP_DEPTH {
+            return Err(format!("column {}: transactions nest at most {MAX_LARGE_OP_DEPTH} deep", self.peek().column));
         }
         let mut compares = Vec::new();
         if self.take_keyword("if") {
@@ -319,9 +317,9 @@ impl Parser {
 
     fn set(&mut self) -> Result<Put, String> {
         let (key, value) = (self.key()?, Some(self.word("a value")?));
-        self.says_large |= self.take_keyword("--large");
+        self.take_keyword("--large");
         let lease = if self.take_keyword("--keep-lease") { Some(PutLease::Keep) } else { self.lease()? };
-        self.says_large |= self.take_keyword("--large");
+        self.take_keyword("--large");
         Ok(Put { key, value, lease: lease.unwrap_or(PutLease::None) })
     }
 

@@ -4,7 +4,7 @@ use super::*;
 
 /// Parses a text that the first release's form can express.
 fn parse(text: &[u8]) -> Result<Transaction, String> {
-    Ok(super::parse(text)?.first_form().expect("it has the first form"))
+    Ok(super::parse(text)?.txn.to_v1().expect("it has the first form"))
 }
 
 fn set(key: &str, value: &str) -> Operation {
@@ -141,7 +141,7 @@ fn no_input_panics() {
 
 fn general(text: &str) -> Txn {
     let transact = super::parse(text.as_bytes()).unwrap();
-    assert_eq!(transact.first_form(), None, "{text}");
+    assert_eq!(transact.txn.to_v1(), None, "{text}");
     transact.txn
 }
 
@@ -156,7 +156,7 @@ fn newer_operations_and_conditions() {
         ("set k v --ttl 2s", put(Some("v"), PutLease::Own { ttl_ms: 2_000 })),
         ("set k v --large --lease 7f", put(Some("v"), PutLease::Granted(id))),
         ("set k v --keep-lease", put(Some("v"), PutLease::Keep)),
-        ("set k v --large", put(Some("v"), PutLease::None)),
+        ("set k v --ttl 2s --large", put(Some("v"), PutLease::Own { ttl_ms: 2_000 })),
         ("touch k", put(None, PutLease::Keep)),
         ("touch k --no-lease", put(None, PutLease::None)),
         ("incr n else", increment(1)),
@@ -193,6 +193,6 @@ fn newer_flags_are_still_words_where_the_first_release_took_them_as_such() {
 #[test]
 fn nesting_has_the_limit_of_the_store() {
     let nested = |depth: usize| format!("{}then{}", "then (".repeat(depth - 1), ")".repeat(depth - 1));
-    assert_eq!(Op::Txn(general(&nested(MAX_OP_DEPTH))).validate(), Ok(()));
-    assert!(parse(nested(100_000).as_bytes()).unwrap_err().ends_with("transactions nest at most 16 deep"));
+    assert_eq!(Op::Txn(general(&nested(MAX_LARGE_OP_DEPTH))).validate(), Ok(()));
+    assert!(parse(nested(100_000).as_bytes()).unwrap_err().ends_with("transactions nest at most 160 deep"));
 }
