@@ -25,6 +25,7 @@ mod import;
 pub(crate) mod kv;
 pub(crate) mod lease;
 pub(crate) mod lock;
+mod log;
 pub(crate) mod member;
 pub(crate) mod range;
 mod record;
@@ -62,6 +63,7 @@ pub(crate) const GROUPS: &[Group] = &[
         heading: "Inspecting the cluster",
         files: &[
             status::COMMANDS,
+            log::COMMANDS,
             health::COMMANDS,
             hash::COMMANDS,
             top::COMMANDS,

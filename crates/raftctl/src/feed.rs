@@ -94,7 +94,8 @@ impl Feed {
     }
 }
 
-async fn read(client: &Client, address: &str, request: Request) -> Result<Vec<Event>, CommandError> {
+/// Polls one node once.
+pub(crate) async fn read(client: &Client, address: &str, request: Request) -> Result<Vec<Event>, CommandError> {
     let unreadable = |error: io::Error| {
         let message = format!("cannot read the events of {address}: {error}; use the raftctl of its release");
         CommandError::new(FailureKind::Server, message)

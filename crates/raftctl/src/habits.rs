@@ -21,6 +21,7 @@ const COMMANDS: Hints = &[
     (&["restore"], "`raftd restore` starts a cluster from a backup; `revert` and `import file` restore keys"),
     (&["keys", "list", "d", "dt", "l", "show"], "`scan --keys` lists keys"),
     (&["delete", "unlink"], "`del` deletes keys"),
+    (&["replay"], "`raftd replay` plays the log of a stopped node back (docs/operate/inspect.md)"),
     (&["undo", "rollback"], "`revert` puts keys back as they were"),
     (&["dump"], "`export` writes keys to standard output"),
     (&["endpoint", "info", "cluster", "conninfo"], "`status` and `health` describe the nodes"),

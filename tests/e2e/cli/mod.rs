@@ -6,6 +6,7 @@ mod error_messages;
 pub(crate) mod exit_codes;
 mod help_texts;
 mod invalid_input;
+mod log;
 mod outages;
 mod repl;
 mod status;

@@ -36,6 +36,7 @@ fn no_command_sends_a_chosen_name_to_the_terminal_unescaped() {
         "lease list".to_owned(),
         "lease show 7f --keys".to_owned(),
         "scan".to_owned(),
+        "log".to_owned(),
         "scan --limit 1 --keys".to_owned(),
         format!("get {name}"),
         format!("get {name}absent"),

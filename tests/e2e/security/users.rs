@@ -82,7 +82,7 @@ fn commands_are_allowed_or_denied_and_audited() {
     done(&anonymous(&cluster), "status\nhealth\nauth status");
     done(&alice, &format!("set app/a {SECRET}\nscan app/\nget app/a --rev 1\nwatch app/a --from 1 --count 1"));
     let backup = format!("backup {}/denied", cluster.folder().display());
-    for command in ["scan", "watch b", "hash", "user list", "bench", &backup] {
+    for command in ["scan", "watch b", "log", "hash", "user list", "bench", &backup] {
         denied(&alice, command);
     }
     assert!(denied(&alice, "set b 1").ends_with("\"maybe_applied\":false}\n"));
@@ -121,6 +121,26 @@ fn commands_are_allowed_or_denied_and_audited() {
     }
     cluster.start_all();
     done(&anonymous(&cluster), "set open again");
+}
+
+#[test]
+fn root_sees_the_log_without_a_majority_and_no_password_in_it() {
+    let mut cluster = secured(3);
+    let root = user(&cluster, "root");
+    done(&root, "set app/a visible\nhash");
+    cluster.node(2).kill();
+    cluster.node(3).kill();
+
+    let log = root.run(&["log"]).done();
+    let commands: Vec<_> =
+        log["nodes"][0]["entries"].as_array().unwrap().iter().map(|entry| &entry["command"]).collect();
+    assert!(commands.contains(&&json!({"operation": "set", "key": "app/a", "value": "visible"})), "{log}");
+
+    let of_users: Vec<_> = commands.into_iter().filter(|command| command["operation"] == "users").collect();
+    assert!(of_users.len() >= 4 && of_users.iter().all(|command| **command == json!({"operation": "users"})), "{log}");
+
+    assert!(denied(&user(&cluster, "alice"), "log").contains("needs the role root"));
+    denied(&anonymous(&cluster), "log");
 }
 
 #[test]
