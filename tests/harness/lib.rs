@@ -21,6 +21,7 @@ pub mod noise;
 pub mod programs;
 pub mod redis;
 pub mod releases;
+pub mod sessions;
 pub mod shorthand;
 pub mod sites;
 pub mod stalled;

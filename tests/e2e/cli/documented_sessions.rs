@@ -1,8 +1,7 @@
 //! Runs the example sessions in the README and the docs, and compares the output.
 //!
-//! A session is a block marked `shellsession`. Lines after `raftctl> ` are commands of `raftctl`, those after `$ ` of a shell that knows the
-//! programs and the cluster. `raftd` reads the data directory of a stopped node, so node 1 is stopped before it. Blocks marked `console`
-//! need no server; `command_line` runs those.
+//! The shell knows the programs and the cluster. `raftd` reads the data directory of a stopped node, so node 1 is stopped before it.
+//! Blocks marked `console` need no server; `help_texts` runs those.
 //!
 //! Each session starts on a new cluster, except in the tutorial, whose sessions continue one another. As in the REPL, a `watch` without
 //! `--count` runs in the background until `unwatch`; a page shows its events after the output of the command that caused them.
@@ -18,16 +17,16 @@ use raftd_local::cargo::workspace_root;
 use raftd_local::skips::has_or_skips;
 use raftd_tests::Cluster;
 use raftd_tests::programs::programs;
+use raftd_tests::sessions::{self, Step, without_varying};
 
-/// Words `name=value` whose values differ from run to run.
-const VARYING: &[&str] = &["client", "cluster", "hash", "stamp"];
-
-/// The command that starts and breaks a local cluster. Its output is not compared here; `local_cluster` compares that of a start.
+/// The command that starts a local cluster. `local_cluster` compares its output.
 const LOCAL_CLUSTER: &str = "cargo xtask cluster";
 
+/// It needs the links of a local cluster, so the slow test `tutorial` plays it.
+const FIRST_PART: &str = "docs/guide/tutorial.md";
 /// The pages whose sessions share one cluster.
-const TUTORIAL: &str = "docs/guide/tutorial.md";
-const SECOND_PART: &str = "docs/guide/tutorial-failures.md";
+const TUTORIAL: &str = "docs/guide/tutorial-data.md";
+const LAST_PART: &str = "docs/guide/tutorial-failures.md";
 
 /// The REPL's response to `unwatch`, which is not a command outside the REPL.
 const UNWATCHED: &str = "1 watch ended";
@@ -35,17 +34,8 @@ const UNWATCHED: &str = "1 watch ended";
 /// How long a watch may take to print a line. It only makes the test fail instead of hang.
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// A command for a shell, and the output that the page shows.
-#[derive(Debug)]
-struct Step {
-    command: String,
-    shown: Vec<String>,
-}
-
-impl Step {
-    fn needs_curl(&self) -> bool {
-        self.command.starts_with("curl ")
-    }
+fn needs_curl(step: &Step) -> bool {
+    step.command.starts_with("curl ")
 }
 
 /// The pages for users.
@@ -56,7 +46,7 @@ fn pages() -> Vec<PathBuf> {
     let manual = ["docs/guide", "docs/operate", "docs/reference", "docs/internals"].into_iter().flat_map(files);
     pages.extend(manual.filter(|path| path.extension().is_some_and(|extension| extension == "md")));
     pages.extend(files("crates").map(|folder| folder.join("README.md")));
-    pages.retain(|page| !page.ends_with(SECOND_PART));
+    pages.retain(|page| !page.ends_with(FIRST_PART) && !page.ends_with(LAST_PART));
     pages
 }
 
@@ -64,26 +54,13 @@ fn pages() -> Vec<PathBuf> {
 fn sessions(page: &Path) -> Vec<Vec<Step>> {
     let mut text = std::fs::read_to_string(page).unwrap();
     if page.ends_with(TUTORIAL) {
-        text += &std::fs::read_to_string(workspace_root().join(SECOND_PART)).unwrap();
+        text += &std::fs::read_to_string(workspace_root().join(LAST_PART)).unwrap();
     }
-    let blocks = text.split("\n```shellsession\n").skip(1);
-    let sessions: Vec<_> = blocks.map(|rest| steps(rest.split("\n```").next().unwrap_or_default())).collect();
+    let sessions = sessions::sessions(&text);
     let shown = text.lines().filter(|line| line.starts_with("raftctl> ") || line.starts_with("$ raftctl ")).count();
     let played = sessions.iter().flatten().filter(|step| step.command.starts_with("raftctl ")).count();
     assert_eq!(shown, played, "{}: a session is in a block that is not marked `shellsession`", page.display());
     if page.ends_with(TUTORIAL) { vec![sessions.into_iter().flatten().collect()] } else { sessions }
-}
-
-fn steps(session: &str) -> Vec<Step> {
-    let mut steps: Vec<Step> = Vec::new();
-    for line in session.lines() {
-        let command = line.strip_prefix("$ ").map(str::to_owned);
-        match command.or_else(|| line.strip_prefix("raftctl> ").map(|words| format!("raftctl {words}"))) {
-            Some(command) => steps.push(Step { command, shown: Vec::new() }),
-            None => steps.last_mut().expect("a session starts with a command").shown.push(line.to_owned()),
-        }
-    }
-    steps
 }
 
 /// A shell that runs `command`, with its errors on standard output.
@@ -146,21 +123,20 @@ impl Stage {
         Self { watch: None, cluster }
     }
 
-    /// Carries out a command of `cargo xtask cluster` on this cluster. `local_cluster` tests the commands themselves.
-    fn control(&mut self, words: &str) {
-        match words.split_whitespace().collect::<Vec<_>>().as_slice() {
-            [] => {}
-            ["kill", "leader"] => {
-                let leader = self.cluster.leader();
-                self.cluster.node(leader).kill();
-            }
+    /// Carries out a command that only a local cluster has, and returns whether it was one. `local_cluster` tests the commands
+    /// themselves.
+    fn control(&mut self, command: &str) -> bool {
+        if command == "raftctl kill leader" {
+            let leader = self.cluster.leader();
+            self.cluster.node(leader).kill();
+        } else if command.starts_with("raftctl restart ") {
             // The page names the node that was the leader when it was written.
-            ["restart", _] => {
-                self.cluster.start_all();
-                self.cluster.common_hash();
-            }
-            _ => panic!("a session cannot play `{LOCAL_CLUSTER}{words}`"),
+            self.cluster.start_all();
+            self.cluster.common_hash();
+        } else {
+            return command == LOCAL_CLUSTER;
         }
+        true
     }
 
     /// Runs a step. Returns its output, followed by as many lines of the watch as the page shows beyond that.
@@ -196,18 +172,6 @@ impl Stage {
     }
 }
 
-/// The line without varying values.
-fn without_varying(line: &str) -> String {
-    let is_state_hash = |word: &str| word.len() == 32 && word.bytes().all(|byte| byte.is_ascii_hexdigit());
-    let lasting = |word: &str| match word.split_once('=') {
-        Some((name, _)) if VARYING.contains(&name) => format!("{name}=.."),
-        None if line.starts_with("node ") && is_state_hash(word) => "..".to_owned(),
-        None if line.contains(&format!("{word} ago) ")) && word.starts_with('(') => "(..".to_owned(),
-        Some(_) | None => word.to_owned(),
-    };
-    line.split(' ').map(lasting).collect::<Vec<_>>().join(" ")
-}
-
 #[test]
 fn example_sessions_show_the_real_output() {
     let compared = |lines: &[String]| lines.iter().map(|line| without_varying(line)).collect::<Vec<_>>();
@@ -216,15 +180,13 @@ fn example_sessions_show_the_real_output() {
         for session in sessions(&page) {
             let mut stage = Stage::new(&session);
             // A stopped node's log shows where the level has risen.
-            let depends_on_level = |step: &Step| step.needs_curl() || step.command.starts_with("raftd ");
+            let depends_on_level = |step: &Step| needs_curl(step) || step.command.starts_with("raftd ");
             if page.ends_with(TUTORIAL) || session.iter().any(depends_on_level) {
                 stage.cluster.wait_for_feature_level();
             }
             // Later steps may depend on one that cannot be played.
-            for step in session.iter().take_while(|step| !step.needs_curl() || has_or_skips("curl")) {
-                if let Some(words) = step.command.strip_prefix(LOCAL_CLUSTER) {
-                    stage.control(words);
-                } else {
+            for step in session.iter().take_while(|step| !needs_curl(step) || has_or_skips("curl")) {
+                if !stage.control(&step.command) {
                     let output = stage.play(step);
                     assert_eq!(compared(&output), compared(&step.shown), "{}: {}", page.display(), step.command);
                 }

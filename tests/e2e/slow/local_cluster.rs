@@ -31,7 +31,7 @@ pub(crate) struct Front {
 }
 
 pub(crate) struct Server {
-    address: String,
+    pub(crate) address: String,
     pub(crate) pid: Pid,
     pidfd: OwnedFd,
 }
@@ -39,6 +39,17 @@ pub(crate) struct Server {
 impl Local {
     pub(crate) fn new(test: &str) -> Self {
         Self { name: format!("it-{test}-{}", std::process::id()) }
+    }
+
+    /// Executes a line as the cluster's prompt does, and returns its output.
+    #[track_caller]
+    pub(crate) fn prompt(&self, line: &str) -> String {
+        let mut command = Command::new(xtask());
+        command.current_dir(workspace_root()).args(["prompt", "--name", &self.name, "--"]).args(line.split(' '));
+
+        let output = command.output().expect("cargo has built it");
+        assert!(output.status.success(), "{line}: {output:?}");
+        String::from_utf8_lossy(&output.stdout).into_owned()
     }
 
     /// A file in the cluster's folder.
@@ -50,7 +61,7 @@ impl Local {
         self.command(words).output().expect("cargo has built it")
     }
 
-    fn command(&self, words: &[&str]) -> Command {
+    pub(crate) fn command(&self, words: &[&str]) -> Command {
         let mut command = Command::new(xtask());
         command.current_dir(workspace_root()).args(["cluster", "--name", &self.name]).args(words).stdin(Stdio::null());
         // A real build would take minutes, and replace the programs of the other tests. `tests/deploy/install.sh` has one.
@@ -306,8 +317,11 @@ fn the_prompt_controls_the_cluster() {
     answers("view", r"http://127\.0\.0\.1:\d+/#control=\d+&token=");
     answers("set k 1", "set, revision 1");
     let killed = answers("KILL leader", r"node \d killed; restart it on its data with `restart (\d)`").unwrap();
-    answers(&format!("restart {killed}"), "started");
-    answers("cut 1>2", "messages from node 1 to node 2 are lost; restore all links with `heal`");
+    answers(&format!("restart n{killed}"), "started");
+    answers("log", r"set k 1");
+    answers("resume x", "expected a node ID, such as 1 or n1");
+    answers("delay 0ms n1-n2", "delay");
+    answers("cut n1>n2", "messages from node 1 to node 2 are lost; restore all links with `heal`");
     assert!(local.done(&["status"]).ends_with("  cut: 1>2\n"));
     answers("heal", "all links restored");
     answers("pause 4", "unknown node 4");

@@ -37,4 +37,5 @@ mod redis_sessions;
 mod snapshots;
 mod stalled_disk;
 mod training;
+mod tutorial;
 mod undo_beside_workers;
