@@ -1,6 +1,7 @@
 //! Checks of the repository itself: its documentation, and the rules that its code follows. They start no server.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test fails by panicking")]
 
+mod book;
 mod documentation;
 mod drivers;
 mod first_release;

@@ -10,10 +10,8 @@ use raftd_tests::programs::output_of;
 fn check(program: &str, arguments: &[&str]) {
     if has_or_skips(program) {
         let folder = workspace_root().join("tests/redis/programs");
-        assert_eq!(
-            output_of(Command::new(program).current_dir(folder).args(arguments).args([".", "../../deploy"])),
-            ""
-        );
+        let programs = [".", "../../deploy", "../../../docs/book"];
+        assert_eq!(output_of(Command::new(program).current_dir(folder).args(arguments).args(programs)), "");
     }
 }
 
