@@ -200,9 +200,10 @@ function meaningOf(body, world) {
     case 'AppendEntriesReply': {
       if (body.matched !== undefined)
         return { section: '§ 3.5', text: html`My log matches yours up to index ${body.matched}, on disk.` };
+      const entry = body.prev ? `entry ${body.prev.index} of term ${body.prev.term}` : 'that entry';
       return {
         section: '§ 3.5',
-        text: html`I do not have that entry. Our logs may match at index ${body.hint?.index}.`,
+        text: html`I do not have ${entry}. Our logs may match at index ${body.hint?.index}.`,
       };
     }
     case 'Heartbeat':
