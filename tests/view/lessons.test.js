@@ -103,6 +103,7 @@ test('the fate of a write is told, however its client has failed', async () => {
     ['cut:1-2:2-3,set:2:x:B', /an error.*no leader has appended it so far/],
     ['cut:1-2:2-3,set:2:x:B,set:1:x:B', /an error.*no leader has appended it so far/],
     ['crash:1,crash:3,wait:500,set:2:x:B', /an error.*has reached no log/],
+    ['cut:1-2:1-3,set:1:x:B,wait:1,set:1:x:C', /to B got an error.*never takes/, /to C got an error.*never takes/],
     ['set:2:x:B'],
   ]) {
     const { moments } = (await clusterOf(`#seed=1&do=timeout:1,wait:400,${actions},wait:3000`)).history;

@@ -93,6 +93,7 @@ const PLAYGROUND_MODULES: &[(&str, &str)] = modules![
     "playground/excerpts",
     "playground/link",
     "playground/page",
+    "playground/responses",
     "playground/rules",
     "playground/script",
     "playground/simulation",

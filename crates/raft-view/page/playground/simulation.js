@@ -10,6 +10,7 @@ import { Failure } from '#live/nodes';
 import { isOnItsWay } from '#model/messages';
 import { between, countUntil } from '#model/sorted';
 import { encodeAction, encodeText, exactly, waitOf } from '#playground/link';
+import { Responses } from '#playground/responses';
 import { ACTION_TIME, Script } from '#playground/script';
 
 /** The virtual time of a round. Nobody waits for it: the reader sees the replay. */
@@ -35,6 +36,7 @@ export class Simulation {
   #report;
   /** Who waits for each request. @type {Map<number, (outcome: Outcome) => void>} */
   #clients = new Map();
+  #responses = new Responses();
 
   /** @param {View} view @param {Engine} engine */
   constructor(view, engine) {
@@ -94,6 +96,7 @@ export class Simulation {
     Object.assign(this.#view, { picked: '', followed: undefined, undelivered: undefined, remark: undefined });
     this.#view.player.lines = undefined;
     this.#clients.clear();
+    this.#responses = new Responses();
   }
 
   /** @param {'virtual' | 'stopped'} time */
@@ -164,7 +167,7 @@ export class Simulation {
     this.#report = report;
     // Time does not pass while the reader looks at the past, so nothing in sight is discarded.
     recording.makeRoom(Infinity);
-    recording.add(report.events);
+    recording.add(report.events.flatMap((event) => this.#responses.separate(event)));
     // All clocks begin at 0, so the times of the recording are those of the report.
     recording.release(report.now);
     for (const outcome of report.outcomes) {
