@@ -4,11 +4,14 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { course } from '../../crates/raft-view/page/course/lessons.js';
+import { drawRoles } from '../../crates/raft-view/page/course/roles.js';
+import { drawLogs } from '../../crates/raft-view/page/draw/logs.js';
 import { ruleStories } from '../../crates/raft-view/page/playground/rules.js';
+import { coloured, folded } from '../../crates/raft-view/page/playground/rust.js';
 import { Stage } from '../../crates/raft-view/page/stories/stage.js';
 import { codeOf } from '../../crates/raft-view/page/text/code.js';
 import { wordsOf } from './support/claims.js';
-import { examineCaption, Frame, LESSON_CLAIMS } from './support/lesson-claims.js';
+import { examineCaption, LESSON_CLAIMS } from './support/lesson-claims.js';
 import { clusterOf, excerpts, mutants } from './support/playground.js';
 
 const FRAME_SECONDS = 1 / 30;
@@ -52,7 +55,7 @@ test('every sentence of a lesson is true in every frame that shows it', async (t
     const times = framesOf(step);
     for (const time of times) {
       step.view.player.seek(time);
-      const { claims, faults } = examineCaption(step.lesson.caption, new Frame(step.view, times[0], time));
+      const { claims, faults } = examineCaption(step.lesson.caption, step.view, times[0], time);
       count++;
       for (const claim of claims) made.add(claim);
       for (const fault of faults) untruths.add(`${step.name}: ${fault}`);
@@ -73,7 +76,7 @@ test('each line of a lesson is found to be false if it appears at the start of i
     for (const line of later) {
       lesson.lines = [first, { ...line, t: first.t }];
       view.player.seek(first.t);
-      const { faults } = examineCaption(lesson.caption, new Frame(view, first.t, first.t));
+      const { faults } = examineCaption(lesson.caption, view, first.t, first.t);
       if (faults.length === 0) unnoticed.push(`${step.name}: ${line.text.source}`);
     }
   });
@@ -91,6 +94,135 @@ test('each lesson ends in code, and the course shows the lines that grant a vote
 
   assert.match(lastMarks.join('\n'), /^shared\.vote_for\(.* This line grants the vote\.$/m);
   assert.match(lastMarks.join('\n'), /^shared\.advance_commit\(.* This line commits the entry\.$/m);
+});
+
+test('a link of an earlier release names the same lesson', () => {
+  const { stories } = course(undefined, ruleStories(undefined, mutants));
+  const released = ['One server', 'Three servers', 'Elections', 'Terms', 'Replication', 'Repair', 'Safe votes'];
+  released.push('Safe leaders', 'Safe commits', 'An unanswered write', 'Timing');
+  for (const [i, title] of released.entries())
+    assert.equal(stories.find(({ name }) => name === `lesson-${i + 1}`).title, title);
+});
+
+test('each safety property is named in the lessons that show it', async () => {
+  const named = [];
+  await playCourse(({ lesson, name }) => {
+    const text = lesson.lines.map((line) => line.text.source).join(' ');
+    const properties = [...text.matchAll(/<dfn>(.*?)</gs)].map(([, property]) => wordsOf(property));
+    if (properties.length > 0) named.push(`${name.split(',')[0]}: ${properties.join(', ')}`);
+  });
+  assert.deepEqual(named, [
+    'Elections: Election Safety',
+    'Repair: Log Matching',
+    'Safe votes: Election Safety, Log Matching',
+    'Safe leaders: Leader Completeness',
+    'Safe commits: Leader Completeness, State Machine Safety',
+    'An unanswered write: Leader Append-Only',
+    'A stale read: Election Safety, Leader Append-Only, Log Matching, Leader Completeness, State Machine Safety',
+  ]);
+});
+
+const labelsIn = ({ source }) => [...source.matchAll(/aria-label="(.*?)"/g)].map(([, label]) => label);
+
+test('the diagram of the roles has each running server in its box, and lights the change that it has made', async () => {
+  const taken = new Set();
+  await playCourse(({ lesson, view: { recording }, name }) => {
+    const { history } = recording;
+    const events = history.events.filter(({ t }) => lesson.lines[0].t <= t && t <= lesson.until);
+    for (const { t, type, node, from, role, cause } of events.filter(({ type }) => /role|fault|state/.test(type))) {
+      const labels = labelsIn(drawRoles(history, t));
+      const running = [...history.worldAt(t).servers.values()].filter(({ process }) => process === 'running');
+      for (const box of ['follower', 'candidate', 'leader']) {
+        const servers = running.filter((one) => one.role.endsWith(box)).map(({ id }) => `n${id}`);
+        assert.ok(labels.includes(`${box}: ${servers.sort().join(', ') || 'none'}`), `${name}: ${labels}`);
+      }
+
+      const lit = labels.filter((label) => label.endsWith('just taken'));
+      const isInPaper = type === 'role' && cause !== 'pre_vote_won' && (from !== 'follower' || role !== 'follower');
+      if (!isInPaper) continue;
+      assert.equal(lit.length, 1, `${name}: n${node} ${cause}`);
+      taken.add(`${cause}, ${lit[0].replace(', just taken', '')}`);
+    }
+  });
+  assert.deepEqual([...taken].sort(), [
+    'election_won, candidate to leader: wins a majority',
+    'higher_term, candidate to follower: sees a higher term',
+    'higher_term, leader to follower: sees a higher term',
+    'no_leader, follower to candidate: times out',
+    'no_outcome, candidate to candidate: again',
+    'quorum_lost, leader to follower: hears no majority',
+  ]);
+});
+
+test('the logs point out what the consistency check compares, as nextIndex goes back', async () => {
+  const pictures = new Set();
+  await playCourse(({ lesson: { checked, until }, view }) => {
+    if (!checked) return;
+    const logs = drawLogs(view.recording.history.worldAt(until), { count: 5, digits: 4, picked: '', checked });
+    const compared = labelsIn(logs).filter((label) => label.includes('compared'));
+    const entries = compared.map((label) => label.replace(/(term \d).*compared/, '$1'));
+    pictures.add(
+      [
+        ...wordsOf(logs.source)
+          .match(/(prev|next) \d/g)
+          .slice(0, 2),
+        ...entries,
+      ].join('; '),
+    );
+  });
+  assert.deepEqual(
+    [...pictures],
+    [
+      'prev 4; next 5; n1, entry 4, term 1 unequal; n2, entry 4, term 2',
+      'prev 2; next 3; n1, entry 2, term 1 equal; n2, entry 2, term 1',
+    ],
+  );
+});
+
+test('folds and colours leave each excerpt whole, with its name and its marks in sight', () => {
+  for (const [name, excerpt] of Object.entries(excerpts)) {
+    const stretches = folded(excerpt.lines);
+    assert.deepEqual(
+      stretches.flatMap(({ lines }) => lines),
+      excerpt.lines,
+    );
+
+    const hidden = stretches.flatMap(({ isFolded, lines }) => (isFolded ? lines : []));
+    assert.ok(!hidden.some(({ text, note }) => note || text.includes(`fn ${excerpt.function}(`)), name);
+    for (const { text } of excerpt.lines) {
+      const plain = coloured(text).source.replace(/<[^>]*>/g, '');
+      assert.equal(
+        plain.replace(/&#(\d+);/g, (_, code) => String.fromCharCode(code)),
+        text,
+      );
+    }
+  }
+});
+
+test('a fold hides what does not lead to a marked line', () => {
+  const source = `fn vote(
+    &self,
+) {
+    let a = 1;
+    let b = 2;
+    if a < b {
+        deny();
+    } else {
+        // Why.
+        grant("<b>", Vote::Yes); // if
+    }
+    for one in all {
+        count(one);
+    }
+}`;
+  const lines = source
+    .split('\n')
+    .map((text, i) => ({ number: i + 1, text, note: text.includes('grant') ? '!' : null }));
+  const hidden = folded(lines).flatMap(({ isFolded, lines }) => (isFolded ? lines.map(({ number }) => number) : []));
+  assert.deepEqual(hidden, [4, 5, 12, 13, 14]);
+
+  const kinds = [...coloured(`let ${lines[9].text}`).source.matchAll(/class="(\w+)"/g)].map(([, kind]) => kind);
+  assert.deepEqual(kinds, ['keyword', 'function', 'literal', 'type', 'type', 'comment']);
 });
 
 test('the fate of a write is told, however its client has failed', async () => {

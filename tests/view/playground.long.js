@@ -220,7 +220,7 @@ describe('the playground', NEEDS_BROWSER, () => {
   });
 
   for (const [screen, options] of Object.entries(SCREENS)) {
-    test(`keeps seven servers and the sentence in sight during every action on a ${screen}`, async (t) => {
+    test(`keeps seven servers, their logs and the sentence in sight during every action on a ${screen}`, async (t) => {
       const reader = await open(t, '#servers=7', options);
       const regroup = ['n4 in A', 'n6 in B', 'n7 in B'];
       for (const [i, [server, names, sentence]] of [
@@ -241,6 +241,7 @@ describe('the playground', NEEDS_BROWSER, () => {
         }
         await reader.sees('#sentence', sentence);
         assert.deepEqual(await reader.outOfSight(), [], String(sentence));
+        assert.deepEqual(await reader.covered('#logs > .chip'), [], String(sentence));
         await reader.photograph(`${screen} action ${i} done`);
         await reader.click(/^Live$/);
       }

@@ -14,7 +14,7 @@ export function listen(view) {
   listenToTransport(view);
   listenToPointer(view);
   document.addEventListener('keydown', (event) => {
-    const action = actionOf(event, view);
+    const action = !event.defaultPrevented && actionOf(event, view);
     if (!action) return;
     event.preventDefault();
     action();
@@ -105,9 +105,9 @@ function actionOf(event, view) {
     return undefined;
   const pick = attributeAt(event, 'data-pick');
   if (pick && (key === ' ' || key === 'Enter')) return () => toggle(view, pick);
-  // Escape closes an open menu or dialog, and the text of a lesson fits only its own picture.
-  if (view.caption || document.querySelector(':popover-open, dialog[open]')) return undefined;
-  if (key === ' ') return target.matches('button, a, #labels') ? undefined : () => player.toggle();
+  // Escape closes an open menu, and the text of a lesson fits only its own picture.
+  if (view.caption || document.querySelector(':popover-open')) return undefined;
+  if (key === ' ') return target.matches('button, a, summary, #labels') ? undefined : () => player.toggle();
   if (key === 'ArrowLeft' || key === 'ArrowRight') {
     const [direction, { film }] = [
       key === 'ArrowLeft' ? /** @type {const} */ (-1) : /** @type {const} */ (1),

@@ -1,5 +1,6 @@
 // Draws the page for the player's time, and again whenever something changes or moves.
 
+/** @import {ShownCall} from '#draw/client' */
 /** @import {Followed} from '#model/following' */
 /** @import {Message} from '#model/messages' */
 /** @import {Player} from '#model/player' */
@@ -22,6 +23,11 @@ import { cited } from '#text/sources';
 import { summary } from '#text/summary';
 import { clock } from '#text/words';
 
+/**
+ * The text of a lesson, and what it adds to the picture: a read of the client, or the follower whose log is `checked`.
+ * @typedef {Sentence & {call?: ShownCall, checked?: number}} Caption
+ */
+
 /** One sample of the live traffic takes so many milliseconds. */
 const SAMPLE_MS = 3200;
 /** The live view may stay open for hours, so it moves at 30 frames a second. */
@@ -38,12 +44,12 @@ export class View {
   followed;
   /** The messages on their way at the end, while the cluster is stopped. @type {Message[] | undefined} */
   undelivered;
-  /** The text of a lesson, which takes the place of the sentences. @type {Sentence | undefined} */
+  /** The text of a lesson, which takes the place of the sentences. @type {Caption | undefined} */
   caption;
   /** What came of the reader's last action, and when. @type {{text: Markup, t?: number} | undefined} */
   remark;
-  /** Whether the page has excerpts of the source. Only the playground has. */
-  hasCode = false;
+  /** The panel with excerpts of the source. Only the playground has one. @type {'open' | 'closed' | undefined} */
+  code;
   /** While the recording is built again, nothing is drawn, and the reader cannot act. */
   isFrozen = false;
   /** Called when the reader has picked something. */
@@ -131,7 +137,7 @@ export class View {
 
   /** @param {World} world @param {number} now */
   #drawMotion(world, now) {
-    const { player, recording, picked, followed } = this;
+    const { player, recording, picked, followed, caption } = this;
     const layout = this.#layout(world);
     // A still sample has its requests half way.
     const cycles = this.#isStill(now) ? Math.floor(now / SAMPLE_MS) + 0.2 : now / SAMPLE_MS;
@@ -142,8 +148,8 @@ export class View {
     if (this.undelivered && player.t === recording.history.end) motion.flights = queued(this.undelivered);
     show('timers', drawTimers(motion.timers, layout));
     const hasLabels = element('labels', HTMLInputElement).checked;
-    const client = followed && { call: callAt(followed, recording.history, player.t) };
-    show('traffic', drawTraffic(motion, layout, { picked, hasLabels, client }));
+    const client = followed && { call: caption?.call ?? callAt(followed, recording.history, player.t) };
+    show('traffic', drawTraffic(motion, layout, { picked, hasLabels, client, checked: caption?.checked }));
   }
 
   /** @param {World} world */
@@ -160,17 +166,20 @@ export class View {
     const strikes = player.mode === 'live' ? undefined : player.moment?.strikes;
     element('logs').style.setProperty('--columns', String(count));
     element('logs').classList.toggle('compact', isNarrow || layout.places.size > 3);
-    show('logs', drawLogs(world, { count, digits, picked, followed, strikes }));
+    element('view').style.setProperty('--servers', String(layout.places.size));
+    element('view').classList.toggle('crowded', layout.places.size > 3);
+    show('logs', drawLogs(world, { count, digits, picked, followed, strikes, checked: this.caption?.checked }));
 
-    this.#drawSentence(world);
-    this.#drawExplanation(world);
+    const explained = explain(picked, { history: this.recording.history, world, t: player.t });
+    this.#drawSentence(world, explained);
+    this.#drawExplanation(world, explained);
     this.#drawRemark();
     this.#drawTransport();
     if (this.#widths.film > 0) this.timeline.draw(this.recording.history, player.t, this.#widths.film);
   }
 
-  /** @param {World} world */
-  #drawSentence(world) {
+  /** @param {World} world @param {Sentence | undefined} explained what is picked */
+  #drawSentence(world, explained) {
     const { player, recording } = this;
     const moment = player.mode === 'live' ? undefined : player.moment;
     const { text, section, logged, code } = this.caption ?? moment ?? summary(recording, player.t);
@@ -180,7 +189,9 @@ export class View {
     // Otherwise a leader could seem to commit what no follower has.
     const sampled = world.shown().some(({ gap }) => gap === 'load') && 'the logs are samples from different moments';
     const details = [logged, election].filter(Boolean).map((detail) => html`<span class="detail">${detail}</span>`);
-    const sources = [section && cited(section), sampled, code && codeLink(code)]
+    // The code of a message that is picked takes the place of the lesson's.
+    const offer = code && !explained?.code && this.code && codeLink(this.code);
+    const sources = [section && cited(section), sampled, offer]
       .filter(Boolean)
       .map((source) => html`<span>${source}</span>`);
     // A screen reader could not keep up with a replay.
@@ -189,13 +200,12 @@ export class View {
     show('source', html`${sources} ${details}`);
   }
 
-  /** @param {World} world */
-  #drawExplanation(world) {
-    const explained = explain(this.picked, { history: this.recording.history, world, t: this.player.t });
+  /** @param {World} world @param {Sentence | undefined} explained what is picked */
+  #drawExplanation(world, explained) {
     element('explanation').classList.toggle('asked', explained !== undefined);
     const sentence = explained ?? (this.followed && !this.caption ? explainKey(this.followed, world) : undefined);
     const source = sentence?.section && html`${cited(sentence.section)}${sentence.logged && ` · ${sentence.logged}`}`;
-    const code = this.hasCode && sentence?.code && codeLink(sentence.code);
+    const code = sentence?.code && this.code && codeLink(this.code);
     const fate = sentence && !explained && this.#fate();
     show(
       'explanation',

@@ -86,6 +86,8 @@ const PLAYGROUND_MODULES: &[(&str, &str)] = modules![
     "course/lesson",
     "course/lessons",
     "course/logs",
+    "course/majorities",
+    "course/roles",
     "playground/challenges",
     "playground/clock",
     "playground/damage",
@@ -95,6 +97,7 @@ const PLAYGROUND_MODULES: &[(&str, &str)] = modules![
     "playground/page",
     "playground/responses",
     "playground/rules",
+    "playground/rust",
     "playground/script",
     "playground/simulation",
 ];

@@ -116,6 +116,17 @@ export class Reader {
     });
   }
 
+  /** Returns the visible parts whose upper or lower edge is off the screen, or behind something else. */
+  covered(selector) {
+    return this.page.locator(`:is(${selector}):visible`).evaluateAll((parts) => {
+      const isSeen = (part) => {
+        const { left, right, top, bottom } = part.getBoundingClientRect();
+        return [top + 2, bottom - 2].every((y) => part.contains(document.elementFromPoint((left + right) / 2, y)));
+      };
+      return parts.filter((part) => !isSeen(part)).map((part) => part.ariaLabel ?? part.textContent);
+    });
+  }
+
   /** With SCREENSHOTS=DIR, saves a picture. */
   async photograph(name) {
     const { SCREENSHOTS } = process.env;

@@ -7,10 +7,11 @@ import { motionAt } from '../../../crates/raft-view/page/model/motion.js';
 import { check, compile, Facts, lastOf, wordsOf, wrongLooks } from './claims.js';
 
 /** The facts of one frame of a film. */
-export class Frame extends Facts {
-  constructor(view, start, t) {
+class Frame extends Facts {
+  constructor(view, start, t, caption) {
     super(view.recording.history, t);
     this.view = view;
+    this.caption = caption;
     this.timing = view.recording.timing;
     this.shown = this.history.events.filter((event) => start <= event.t && event.t <= t);
   }
@@ -33,9 +34,16 @@ export class Frame extends Facts {
   /** The entry of a value, even if it is gone by now. */
   entryOf = (value) => this.history.events.flatMap((event) => event.entries ?? []).find(writes(value));
   value = (server) => valueOn(this.view.followed, server, this.world);
-  call = () => callAt(this.view.followed, this.history, this.t);
+  call = () => this.caption.call ?? callAt(this.view.followed, this.history, this.t);
   /** Whether the response has arrived at the client in the picture. */
   isAnswered = () => this.call().response && motionAt(this.view.recording, this.world, this.t).errands.length === 0;
+  /** The latest AppendEntries that the leader has sent to n1, and the next index that the picture has for n1. */
+  attempt = () =>
+    this.last(this.world.leader(), 'send', ({ peer, message }) => peer === 1 && message.kind === 'AppendEntries')
+      .message;
+  nextIndex = () => this.world.leader().followers.get(1).next;
+  /** The servers that have the entry of a value on disk. */
+  keepers = (value) => this.all.filter((one) => this.stores(one, this.entryOf(value)));
   isDown = (server) => server.process === 'killed';
   before = (event) => this.history.worldAt(event.t - 1).server(event.node);
   /** Whether a server has just replaced the entry of a value. */
@@ -107,27 +115,43 @@ export const LESSON_CLAIMS = compile({
 
   // Repair.
   '^S appends V as entry E': (f, s, value, entry) => f.appended(s, value) && f.holds(s, entry),
-  'entry E, but cannot commit it': (f, entry) => !f.isCommitted(entry) && !f.reachesMost(f.n(1)),
-  'S, which puts a no-op at the same index': (f, s) => f.appendedNoOp(s).entries[0].index === f.entryOf('D').index,
+  '^S appends V and V as entries E and E, but cannot commit them': (f, s, a, b, ...entries) =>
+    [a, b].every(
+      (value, i) => f.isEntryOf(value, entries[i]) && f.holds(s, entries[i]) && !f.isCommitted(entries[i]),
+    ) && !f.reachesMost(s),
+  'S, which puts a no-op at index N: the logs conflict': (f, s, index) =>
+    f.appendedNoOp(s).entries[0].index === index && f.entryOf('C').index === index,
   '^S hears no majority, and steps down': (f, s) => f.saw(s, 'role', ({ cause }) => cause === 'quorum_lost'),
-  '^Its client gets an error': (f) => f.isAnswered() && f.call().response.error,
+  '^(?:Its|The) client gets an error': (f) => f.isAnswered() && f.call().response.error,
   '^The majority commits that': (f) => f.isCommitted(f.entryOf('E')),
-  '^Now compare the logs at index N': (f, index) =>
-    new Set(f.all.map(({ log }) => log.find((run) => run.index === index).term)).size === 2,
+  '^All three logs now end at index N, but with different terms': (f, index) =>
+    f.all.every((one) => lastOf(one).index === index) && new Set(f.all.map((one) => lastOf(one).term)).size === 2,
   '^We kill S, and heal the network': (f, s) => f.isDown(s) && f.world.cuts.size === 0,
-  '^S is elected, and (?:sends|appends) its no-op': (f, s) => f.became(s, 'leader') && f.appendedNoOp(s),
-  '^S lacks that entry, and rejects the message': (f, s) =>
-    f.sent(s, 'AppendEntriesReply', ({ prev }) => prev && !f.holds(s, prev)),
-  '^After a rejection, the leader tries further back': (f) => {
-    const rejected = f.heard(f.world.leader(), f.n(1), /^AppendEntriesReply$/).prev;
-    return f.sent(f.world.leader(), 'AppendEntries', ({ prev }, peer) => peer === 1 && prev.index < rejected.index);
+  '^S is elected, and appends its no-op': (f, s) => f.became(s, 'leader') && f.appendedNoOp(s),
+  '^It first guesses that S lacks only the no-op, so nextIndex is N': (f, s, next) =>
+    s.id === 1 && f.nextIndex() === next && f.appendedNoOp(f.world.leader()).entries[0].index === next,
+  'prevLogIndex is N, and prevLogTerm is N': (f, index, term) =>
+    f.attempt().prev.index === index && f.attempt().prev.term === term && f.holds(f.world.leader(), { index, term }),
+  '^S has an entry at index N, but its term is N, not N': (f, s, index, own, term) =>
+    f.holds(s, { index, term: own }) && own !== term && f.holds(f.world.leader(), { index, term }),
+  '^So S rejects the message': (f, s) => f.sent(s, 'AppendEntriesReply', ({ prev }) => prev && !f.holds(s, prev)),
+  '^S lowers nextIndex to N, and sends all entries from there': (f, s, next) => {
+    const { entries } = f.attempt();
+    const isLower = next <= f.heard(s, f.n(1), /^AppendEntriesReply$/).prev.index;
+    return isLower && f.nextIndex() === next && entries[0].index === next && entries.at(-1).index === lastOf(s).index;
   },
-  '^It names entry N, on which both logs agree': (f, index) =>
-    f.sent(f.world.leader(), 'AppendEntries', ({ prev }) => prev.index === index && f.holds(f.n(1), prev)),
-  'so N is struck out': (f, index) => f.view.player.moment.strikes.index === index,
-  '^S has replaced everything': (f, s) => f.overwrote(s, 'D'),
-  '^V is in no log any more': (f, value) => f.holders(value).length === 0,
-  'it was never committed, so no client': (f) => !f.isCommitted(f.entryOf('D')),
+  '^raftd adds a hint to the rejection, so it can skip a whole term': (f) => {
+    const { prev, hint } = f.heard(f.world.leader(), f.n(1), /^AppendEntriesReply$/);
+    return hint && f.attempt().prev.term < prev.term && f.attempt().prev.index < prev.index - 1;
+  },
+  '^S has entry N with term N, so this time the check passes': (f, s, index, term) =>
+    f.holds(s, { index, term }) && f.attempt().prev.index === index && f.attempt().prev.term === term,
+  'so N and N are struck out': (f, first, last) =>
+    f.view.player.moment.strikes.index === first && lastOf(f.n(1)).index === last,
+  '^S has replaced everything': (f, s) => f.overwrote(s, 'C') && f.overwrote(s, 'D'),
+  '^V and V are in no log any more, and never take effect': (f, ...values) =>
+    values.every((value) => f.holders(value).length === 0 && f.isLostForGood(value)),
+  'they were never committed, so no client': (f) => ['C', 'D'].every((value) => !f.isCommitted(f.entryOf(value))),
 
   // Safe votes.
   '^S and S cannot hear each other': (f, a, b) => f.isCut(a, b) && f.isCut(b, a),
@@ -175,7 +199,7 @@ export const LESSON_CLAIMS = compile({
   '^A committed entry is lost': (f) => f.isCommitted(f.entryOf('A')) && !f.holders('A').includes(f.world.leader()),
   'without having committed V': (f, value) => !f.isCommitted(f.entryOf(value)),
   '^Now S has committed its own log': (f, s) => f.saw(s, 'commit', ({ index }) => index === lastOf(s).index),
-  'V (?:is in no log any more, and )?never takes effect': (f, value) => f.isLostForGood(value),
+  'V never takes effect': (f, value) => f.isLostForGood(value),
 
   // An unanswered write.
   '^Both followers store E, but no server has committed it': (f, entry) =>
@@ -197,6 +221,55 @@ export const LESSON_CLAIMS = compile({
     f.t - f.shown[0].t >= 1_000_000 && f.sent(undefined, 'PreVote') && !f.became(undefined, 'candidate'),
   '^Without the delay, S wins, and x is still V': (f, s, value) =>
     f.world.delays.size === 0 && f.became(s, 'leader') && f.value(s) === value,
+
+  // No majority.
+  '^This cluster has five, so a majority is three': (f) => f.n(1).members.voters.length === 5,
+  '^L are down': (f, servers) => servers.every(f.isDown) && f.all.filter(f.isDown).length === servers.length,
+  '^Three of five servers store it, so it is committed': (f) =>
+    f.keepers('B').length === 3 && f.isCommitted(f.entryOf('B')),
+  '^The client gets its answer': (f) => f.isAnswered() && !f.call().response.error,
+  '^Only two of five servers store it, so it is not committed': (f) =>
+    f.keepers('C').length === 2 && !f.isCommitted(f.entryOf('C')),
+  '^S times out, but it needs three votes': (f, s) => f.became(s, 'pre-candidate') && !f.reachesMost(s),
+  '^It can only start over': (f) =>
+    f.saw(f.n(f.became(undefined, 'pre-candidate').node), 'role', ({ cause }) => cause === 'no_outcome'),
+  '^The two cannot tell|^So Raft stops': (f) => f.all.filter((one) => !f.isDown(one)).length === 2 && !f.hasLeader(),
+  '^S returns without V, and three servers are a majority again': (f, s, value) =>
+    !f.saw(s, 'state').log.some(writes(value)) && f.reachesMost(s) && f.all.filter(f.isDown).length === 2,
+  '^S catches up, and V is not lost': (f, s, value) => f.appended(s, value) && s.applied >= f.entryOf(value).index,
+  '^V is committed too, although its client got an error': (f, value) =>
+    f.isCommitted(f.entryOf(value)) && f.failureOf(f.writeOf(value)) === 'an error',
+
+  // A stale read.
+  '^The network cuts S off': (f, s) => f.saw(s, 'fault') && !f.reachesMost(s),
+  '^A client sets x to V there, and gets its answer': (f, value) =>
+    writes(value)(f.call().request) &&
+    f.call().request.node === f.world.leader().id &&
+    f.isAnswered() &&
+    !f.call().response.error,
+  'and its x is still V': (f, value) => f.value(f.n(1)) === value && f.value(f.world.leader()) !== value,
+  '^The client asks S to read x': (f, s) => s.role === 'leader' && f.saw(s, 'request', ({ kind }) => kind === 'read'),
+  '^The answer V would be a stale read, as if V were lost': (f, old, value) => {
+    const { request } = f.writeOf(value);
+    const success = f.last(f.n(request.node), 'response', ({ id, error }) => id === request.id && !error);
+    return f.value(f.n(1)) === old && success.t < f.call().request.t;
+  },
+  '^S sends heartbeats, and holds the read': (f, s) =>
+    f.sent(s, 'Heartbeat').t === f.call().request.t && !f.saw(s, 'response', ({ error }) => !error),
+  '^No reply arrives, and S steps down': (f, s) => !f.saw(s, 'receive') && f.became(s, 'follower'),
+  '^That leader sends heartbeats too': (f) => f.sent(f.world.leader(), 'Heartbeat').t === f.call().request.t,
+  '^S replies, which makes a majority': (f, s) => {
+    const leader = f.world.leader();
+    const { round } = f.sent(leader, 'Heartbeat').message;
+    return (
+      f.heard(leader, s, /^HeartbeatReply$/).round === round &&
+      f.most(leader, ({ id }) => [s.id, leader.id].includes(id))
+    );
+  },
+  '^So no later leader had been elected': (f) => f.all.every(({ term }) => term <= f.n(f.call().request.node).term),
+  '^The client reads V': (f, value) => f.isAnswered() && f.call().found === value,
+  '^That took one round trip, and no entry': (f) =>
+    f.call().response.t === f.saw(f.world.leader(), 'receive').t && !f.saw(undefined, 'append'),
 });
 
 /** How the sentences begin that hold for any cluster, or announce the next step. Questions claim nothing either. */
@@ -208,12 +281,14 @@ const GENERAL = [
   'It is an addition',
   'The server replays',
   'A program whose state',
-  'Each lesson ends',
+  '“Show the code” opens',
+  'You can skip them',
   'Equal logs give',
   'Agreeing on one log',
   'Raft is a way',
   'Each server has one of',
   'Followers copy',
+  'The three boxes show',
   'A candidate ',
   'Servers know of each other',
   'You see them',
@@ -231,18 +306,27 @@ const GENERAL = [
   'With equal timers',
   'With random ones',
   'In the paper',
-  'raftd adds',
+  'raftd adds a message',
   'Followers learn',
   'A leader ',
   'A majority was enough',
   'Let us ',
-  'Each AppendEntries names',
+  'Each AppendEntries also names',
+  'A follower takes new entries',
+  'In basic Raft',
+  'Only one entry is ever created',
+  'So if two logs have',
+  'This property is called',
   'The rule: ',
   'These servers were built',
   'Without the rule.',
   'With the rule.',
   'They can put different',
   'That is why',
+  'This rule protects',
+  'Without it, two leaders',
+  'So entries only ever need',
+  'So all pass through',
   'An outdated server cannot',
   'Not if it is from',
   'Committing one of those',
@@ -255,14 +339,23 @@ const GENERAL = [
   'Without a leader',
   'T must far exceed',
   'T should be no longer',
+  'If both sides took writes',
+  'A cluster works while',
+  'Three servers tolerate',
+  'Four tolerate',
+  'A read changes nothing',
+  'A read must see',
+  'A client of raftd can also',
   'That is Raft',
+  'It guarantees',
   'The Raft paper has',
-  'After a last look',
+  'Now try to break them',
 ];
 
-/** Returns the claims that a lesson's text makes, and what is wrong with it. */
-export function examineCaption({ text }, frame) {
-  const source = text.source.replace(/<bdi class="data">([A-Z])</g, '<bdi>«$1»<');
+/** Returns the claims that a lesson's text makes at a time of a film with some start, and what is wrong with it. */
+export function examineCaption(caption, view, start, t) {
+  const frame = new Frame(view, start, t, caption);
+  const source = caption.text.source.replace(/<bdi class="data">([A-Z])</g, '<bdi>«$1»<');
   const sentences = wordsOf(source).split(/(?<=[.?]) /);
   const results = sentences
     .filter((one) => !one.endsWith('?') && !GENERAL.some((start) => one.startsWith(start)))

@@ -2,7 +2,6 @@
 
 /** @import {Lesson} from '#course/lesson' */
 import { html } from '#text/markup';
-import { PAPER } from '#text/sources';
 import { chips, duration, quoted } from '#text/words';
 
 /** There and back, this is longer than any election timeout. */
@@ -12,6 +11,7 @@ const SLOW_MS = 200;
 export async function election(lesson) {
   const { stage, cluster } = lesson;
   lesson.reveal('timers');
+  lesson.isAboutRoles = true;
   await lesson.start(3, ['A', 'B']);
 
   const killed = lesson.cause('crash:1');
@@ -63,13 +63,16 @@ export async function election(lesson) {
   );
 
   lesson.reveal('terms');
+  lesson.isAboutRoles = false;
   await stage.ask(
     lesson.still(html`No. Each election starts a new numbered <em>term</em>, and a server has one vote in each term. So a term
-      has at most one leader. Colour now shows the term, as does the upper number of each entry.`),
+      has at most one leader, a property called <dfn>Election Safety</dfn>. Colour now shows the term, as does the upper
+      number of each entry.`),
     'One more detail',
   );
 
   lesson.section = '§ 9.6';
+  lesson.isAboutRoles = true;
   await stage.ask(
     lesson.play(
       [
@@ -102,6 +105,7 @@ export async function election(lesson) {
 export async function terms(lesson) {
   const { stage, cluster } = lesson;
   lesson.reveal('terms');
+  lesson.isAboutRoles = true;
   await lesson.start(3, ['A', 'B']);
 
   const cut = lesson.cause('cut:1-2:1-3');
@@ -181,6 +185,7 @@ export async function terms(lesson) {
 /** @param {Lesson} lesson */
 export async function timing(lesson) {
   const { stage, cluster } = lesson;
+  lesson.isAboutRoles = true;
   await lesson.start(3, ['A']);
   const { min, max } = cluster.view.recording.timing;
   const asked = lesson.first('send', 0, ({ message }) => message.kind === 'RequestVote');
@@ -212,22 +217,15 @@ export async function timing(lesson) {
 
   const healed = lesson.cause('heal');
   const won = lesson.victory(healed);
-  await stage.ask(
-    lesson.play([
+  return lesson.play(
+    [
       [healed, html`T must far exceed the broadcast time, by ten times or more.`],
       [
         won.t,
         html`Without the delay, ${stage.chip(won.node)} wins, and ${quoted('x')} is still ${quoted('A')}: bad timing can stop
           Raft, but never makes it wrong. T should be no longer than needed, since clients wait for a timeout when a leader dies.`,
       ],
-    ]),
-    'Finish',
-  );
-
-  return lesson.still(
-    html`That is Raft: elect a leader, copy its log to a majority, and let only an up-to-date server lead next. The
-      ${PAPER} has all the rules on one page, in Figure 2. After a last look at the code, try to break it: three
-      challenges follow.`,
-    ['count_votes', 'repeat_election'],
+    ],
+    { code: ['count_votes', 'repeat_election'] },
   );
 }

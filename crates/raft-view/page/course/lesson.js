@@ -1,19 +1,30 @@
 // What a lesson can do besides telling a story: start its own cluster, play a film with its text, and reveal a part.
 
+/** @import {ShownCall} from '#draw/client' */
 /** @import {Event, EventOf} from '#model/format' */
 /** @import {Line} from '#model/player' */
 /** @import {Simulation} from '#playground/simulation' */
 /** @import {Stage} from '#stories/stage' */
 /** @import {Markup} from '#text/markup' */
-/** @import {Sentence} from '#text/narrator' */
 /** @import {Section} from '#text/sources' */
+/** @import {Caption} from '#view' */
 import { UNTIMED } from '#model/motion';
 import { between, countUntil } from '#model/sorted';
 import { spaced } from '#text/markup';
 import { redrawn } from '#text/words';
 
 /** The parts of the picture, in the order in which the course explains them. The style sheet hides them. */
-const PARTS = /** @type {const} */ (['value', 'log', 'roles', 'messages', 'timers', 'terms', 'commits']);
+const PARTS = /** @type {const} */ ([
+  'value',
+  'log',
+  'roles',
+  'messages',
+  'timers',
+  'terms',
+  'commits',
+  'checks',
+  'verdicts',
+]);
 /** @typedef {typeof PARTS[number]} Part */
 
 /** Far longer than any event that a lesson waits for takes. */
@@ -28,6 +39,12 @@ export class Lesson {
   until;
   /** The excerpts of the source that have decided what the step shows. @type {string[] | undefined} */
   code;
+  /** Whether the step is about the roles. Only then does a phone give room to their diagram. */
+  isAboutRoles = false;
+  /** The follower whose consistency check the picture points out. @type {number | undefined} */
+  checked;
+  /** @type {(ShownCall & {response: EventOf<'response'>})[]} */
+  #reads = [];
   #simulation;
 
   /** @param {Stage} stage @param {Simulation} simulation @param {Section} section */
@@ -47,12 +64,18 @@ export class Lesson {
     return this.until === undefined || this.cluster.view.player.t >= this.until;
   }
 
-  /** What the picture has shown by now. Servers and entries in it look as they do in the picture. @returns {Sentence} */
+  /** What the picture has shown by now. Servers and entries in it look as they do in the picture. @returns {Caption} */
   get caption() {
     const { t } = this.cluster.view.player;
     const reached = this.lines.slice(0, countUntil(this.lines, t));
     const text = redrawn(spaced(reached.map((line) => line.text)), this.cluster.history.worldAt(t));
-    return { text, section: this.section, code: this.isShown ? this.code : undefined };
+    return { text, section: this.section, code: this.code, checked: this.checked, call: this.#readAt(t) };
+  }
+
+  /** Returns the latest read, as far as it has come by a time. @param {number} t @returns {ShownCall | undefined} */
+  #readAt(t) {
+    const read = this.#reads.findLast(({ request }) => request.t <= t);
+    return read && t < read.response.t ? { request: read.request } : read;
   }
 
   /** Shows the parts of the picture up to this one. @param {Part} part */
@@ -75,6 +98,17 @@ export class Lesson {
     const from = this.now;
     for (const action of actions) this.#simulation.run(action);
     return from;
+  }
+
+  /** Reads the key as the client in the picture. Events have no values of reads, so the lesson keeps them. @param {number} id */
+  async read(id) {
+    const from = this.now;
+    // A failure is in the response.
+    const found = await this.#simulation.read(id, this.stage.key).catch(() => undefined);
+
+    const read = { request: this.first('request', from), response: this.first('response', from), found };
+    this.#reads.push(read);
+    return read;
   }
 
   /** Causes a fault, and returns the time at which the picture shows it. @param {string} action as in a link */
@@ -112,11 +146,17 @@ export class Lesson {
     return ((message?.t ?? from) + arrival.t) / 2;
   }
 
+  /** Returns when a request or a response that has left at a time has arrived in the picture. @param {number} t */
+  delivered(t) {
+    const { film } = this.cluster.history;
+    // Otherwise the film's last stretch would grow with the time that passes later, and the result with it.
+    film.mark(this.now);
+    return film.timeAt(film.at(t) + 1.1 * UNTIMED);
+  }
+
   /** Returns when the first response after a time has reached the client in the picture. @param {number} from */
   answered(from) {
-    const { t } = this.first('response', from);
-    const { film } = this.cluster.history;
-    return film.timeAt(film.at(t) + 1.1 * UNTIMED);
+    return this.delivered(this.first('response', from).t);
   }
 
   /**

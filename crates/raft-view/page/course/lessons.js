@@ -1,4 +1,6 @@
 // The course: Raft from nothing, one idea at a time. Three of its lessons are stories that can also be played alone.
+//
+// Links name a lesson by its number, so a new lesson goes at the end.
 
 /** @import {Simulation} from '#playground/simulation' */
 /** @import {Shelf} from '#stories/shelf' */
@@ -8,6 +10,7 @@ import { election, terms, timing } from '#course/elections';
 import { repair, unansweredWrite } from '#course/failures';
 import { Lesson } from '#course/lesson';
 import { oneServer, replication, threeServers } from '#course/logs';
+import { lostMajority, staleRead } from '#course/majorities';
 
 export const FIRST_LESSON = 'lesson-1';
 
@@ -26,6 +29,8 @@ export function course(simulation, { stories: [vote, restriction, commit] }) {
     ['Safe commits', '§ 3.6.2', ({ stage }) => commit.plot(stage)],
     ['An unanswered write', '§ 3.6.2', unansweredWrite],
     ['Timing', '§ 3.9', timing],
+    ['No majority', '§ 2.1', lostMajority],
+    ['A stale read', '§ 6.4', staleRead],
   ];
   return {
     label: 'Course',

@@ -13,7 +13,7 @@ export async function oneServer(lesson) {
   await lesson.start(1, ['A']);
   await stage.ask(
     lesson.still(html`This circle is a server, n1. It stores one value: ${X} is ${A}. Clients can read that value, and change it.
-      <small>Raft keeps such data alive on several servers. This course teaches it in about fifteen minutes, with the real
+      <small>Raft keeps such data alive on several servers. This course teaches it in about twenty minutes, with the real
       code of the database raftd running in this page.</small>`),
     'Set x to B',
   );
@@ -61,7 +61,7 @@ export async function oneServer(lesson) {
       [
         lesson.first('apply', restarted).t,
         html`So ${X} is ${B} once more. A program whose state follows from its log alone is a <em>state machine</em>.
-          <small>Each lesson ends in the lines of raftd’s Rust code that have just decided.</small>`,
+          <small>“Show the code” opens the lines of raftd’s Rust code that have just decided. You can skip them.</small>`,
       ],
     ],
     { code: ['release_entries', 'write_entries'] },
@@ -81,10 +81,12 @@ export async function threeServers(lesson) {
   );
 
   lesson.reveal('roles');
+  lesson.isAboutRoles = true;
   lesson.section = '§ 3.3';
   await stage.ask(
     lesson.still(html`Each server has one of three roles. The <em>leader</em>, ${stage.chip(1)}, puts all changes in order.
-      <em>Followers</em> copy its log. A <em>candidate</em> is trying to become the leader; we will see one soon.`),
+      <em>Followers</em> copy its log. A <em>candidate</em> is trying to become the leader; we will see one soon. The
+      three boxes show who has which role.`),
     'Show the messages',
   );
 

@@ -10,6 +10,8 @@ import { clamp } from '#model/sorted';
 import { shortened, shorthand, tagText } from '#text/commands';
 import { html } from '#text/markup';
 
+/** @typedef {Call & {found?: string | null}} ShownCall a lesson also shows reads, each with the value that it has `found` */
+
 /** Half the size of the client's box. */
 const REACH = { x: 33, y: 17 };
 
@@ -43,9 +45,16 @@ function stateOf(call, isAnswered) {
   return call.response?.error ? 'got error' : 'got ok';
 }
 
+/** An answer stays in sight for long, so it names its request. @param {ShownCall} call */
+function answerOf({ request, response, found }) {
+  if (found) return `read ${shortened(found, 2)}`;
+  const value = request.command?.value;
+  return value && `${shortened(value, 2)}: ${response?.error ? 'error' : 'ok'}`;
+}
+
 /**
  * The client that writes the followed key, with its request or its response on the way.
- * @param {Call | undefined} call
+ * @param {ShownCall | undefined} call
  * @param {Errand | undefined} errand
  * @param {Layout} layout
  */
@@ -53,9 +62,7 @@ export function drawClient(call, errand, layout) {
   const [from, to] = [placeOf(layout), call && layout.places.get(call.request.node)];
   const isAnswered = call?.response !== undefined && errand === undefined;
   const state = stateOf(call, isAnswered);
-  // An answer stays in sight for long, so it names its request.
-  const value = isAnswered ? call.request.command?.value : undefined;
-  const caption = value ? `${shortened(value, 2)}: ${call?.response?.error ? 'error' : 'ok'}` : state;
+  const caption = (isAnswered && answerOf(call)) || state;
   const box = html`<g id="client" transform="translate(${from.x} ${from.y})" role="img" aria-label="client, ${state}">
     <rect class="shape" x="${-REACH.x}" y="${-REACH.y}" width="${2 * REACH.x}" height="${2 * REACH.y}"/>
     <text class="sign title" y="-2">client</text><text class="sign state" y="12">${caption}</text></g>`;

@@ -4,7 +4,7 @@
 /** @import {Followed} from '#model/following' */
 /** @import {Server, World} from '#model/world' */
 import { columnsOf } from '#model/columns';
-import { isIdle, lastIndex, runAt } from '#model/log';
+import { isIdle, lastIndex, runAt, termAt } from '#model/log';
 import { isDown, lookOf } from '#model/world';
 import { shorthand } from '#text/commands';
 import { classes, html } from '#text/markup';
@@ -17,7 +17,10 @@ import { chip, colour } from '#text/words';
  * @property {string} picked
  * @property {Followed} [followed]
  * @property {{node: number, index: number}} [strikes] the entries that are about to be discarded
+ * @property {number} [checked] the follower whose consistency check is pointed out
  */
+
+/** @typedef {{leader: number, follower: number, prev: number, passes: boolean}} Check `prev` is the index compared */
 
 const EMPTY = html`<span></span>`;
 /** How much of an index fits after "match" or "next". */
@@ -35,14 +38,32 @@ export function drawLogs(world, options) {
   }));
   const all = [...columns, ...future];
   const latestWrite = options.followed && latestWriteOf(options.followed, servers);
+  const check = checkOf(options.checked, world);
   const rows = servers.map((server) => [
     chip(server),
     drawEarlier(server, all[0].first - 1, options),
-    all.map((column) => drawCell(server, column, world, { ...options, latestWrite })),
+    all.map((column) => drawCell(server, column, world, { ...options, latestWrite, check })),
     drawProgress(server, world, options),
   ]);
-  const headings = all.map((column) => html`<span class="index">${heading(column, options.digits)}</span>`);
+  const headings = all.map((column) => drawHeading(column, options.digits, check));
   return html`${EMPTY}${EMPTY}${headings}${EMPTY}${rows}`;
+}
+
+/** Returns the check that the leader's next index for a follower leads to. @param {number | undefined} follower @param {World} world @returns {Check | undefined} */
+function checkOf(follower, world) {
+  const leader = world.leader();
+  const next = follower && leader?.followers.get(follower)?.next;
+  if (!follower || !leader || !next) return undefined;
+
+  const prev = next - 1;
+  return { leader: leader.id, follower, prev, passes: termAt(leader, prev) === termAt(world.server(follower), prev) };
+}
+
+/** @param {Column} column @param {number} digits @param {Check | undefined} check */
+function drawHeading(column, digits, check) {
+  const pointer = check && ['prev', 'next'][column.last - check.prev];
+  if (pointer) return html`<span class="index pointer ${pointer}"><span>${pointer}</span> ${column.last}</span>`;
+  return html`<span class="index">${heading(column, digits)}</span>`;
 }
 
 /** Only the latest entry of the followed key is marked. @param {Followed} followed @param {Server[]} servers */
@@ -69,7 +90,7 @@ function drawEarlier(server, last, { picked }) {
  * @param {Server} server
  * @param {Column} column
  * @param {World} world
- * @param {Options & {latestWrite?: number}} options
+ * @param {Options & {latestWrite?: number, check?: Check}} options
  */
 function drawCell(server, { first, last }, world, options) {
   const index = Math.min(last, lastIndex(server));
@@ -88,7 +109,9 @@ function drawCell(server, { first, last }, world, options) {
   const isStruck = options.strikes?.node === server.id && index >= options.strikes.index;
   const [subject, value] = contentOf(server, first, index, world);
   const isDimmed = isStale || server.process === 'paused';
+  const verdict = verdictOn(server, index, options.check);
   const marks = [
+    verdict,
     isDimmed && 'stale',
     isFollowed && 'followed',
     isStruck && 'struck',
@@ -96,10 +119,17 @@ function drawCell(server, { first, last }, world, options) {
   ];
   const style = classes('cell', colour(run.term), ...progress, ...marks);
   const place = [`n${server.id}`, `entry ${index}`, `term ${run.term}`];
-  const label = [...place, subject + value, ...progress, isStruck && 'struck out'].filter(Boolean);
+  const label = [...place, subject + value, ...progress, isStruck && 'struck out', verdict].filter(Boolean);
   return html`<button type="button" class="${style}" data-pick="${pick}" aria-label="${label.join(', ')}">
     <span class="term">${run.term}</span>
     <span class="content"><span class="subject">${subject || '\u00a0'}</span><span>${value}</span></span></button>`;
+}
+
+/** Marks the two entries that a check compares. @param {Server} server @param {number} index @param {Check} [check] */
+function verdictOn({ id }, index, check) {
+  if (index !== check?.prev) return false;
+  if (id === check.follower) return check.passes ? 'compared equal' : 'compared unequal';
+  return id === check.leader && 'compared';
 }
 
 /** @param {Server} server @param {number} first @param {number} index @param {World} world */

@@ -16,9 +16,6 @@ import { colour, names } from '#text/words';
 
 /** @typedef {{picked: string, isLive: boolean, followed?: Followed}} Options */
 
-/** Servers are this small on a phone, or if there are more than seven. */
-const SMALL_RADIUS = 28;
-
 /** Makes a part of a figure a button. @type {(pick: string, label: string) => Markup} */
 export const pickable = (pick, label) => html`data-pick="${pick}" tabindex="0" role="button" aria-label="${label}"`;
 
@@ -78,12 +75,13 @@ function drawBarrier(from, to) {
 }
 
 /** @param {Server} server @param {World} world @param {Layout} layout @param {Options} options */
-function drawServer(server, world, { places, radius }, { picked, isLive, followed }) {
+function drawServer(server, world, { places, radius, captionLines }, { picked, isLive, followed }) {
   const { x, y, isAbove } = places.get(server.id) ?? { x: 0, y: 0, isAbove: false };
   const [look, pick] = [lookOf(server), `server:${server.id}`];
   const [role, facts] = captionOf(server, world, isLive);
   // A crowded ring has no room for all that could be said.
-  const [hasRole, hasFacts] = [places.size <= 5 || role !== 'follower', places.size <= 5 || radius > SMALL_RADIUS];
+  const hasRole = places.size <= 5 || role !== 'follower';
+  const hasFacts = captionLines === 2;
   const line = isAbove ? -radius - (hasFacts ? 34 : 16) : radius + (hasFacts ? 29 : 24);
   const isPaused = server.process === 'paused';
   const marks = [role === 'learner' && role, isPaused && 'paused', picked === pick && 'picked'];

@@ -1,8 +1,8 @@
 // Messages on the ring. A square carries entries, a circle asks or replies, a dot is a heartbeat.
 
+/** @import {ShownCall} from '#draw/client' */
 /** @import {Box, Layout, Point} from '#draw/layout' */
 /** @import {Shape} from '#draw/shapes' */
-/** @import {Call} from '#model/following' */
 /** @import {Body} from '#model/format' */
 /** @import {Flight, Motion} from '#model/motion' */
 import { clientBox, drawClient, drawErrand } from '#draw/client';
@@ -16,7 +16,13 @@ import { pickOf } from '#text/explanations';
 import { html } from '#text/markup';
 import { colour, colourOf } from '#text/words';
 
-/** @typedef {{picked: string, hasLabels: boolean, client?: {call?: Call}}} Options `client` writes the followed key */
+/**
+ * @typedef {object} Options
+ * @property {string} picked
+ * @property {boolean} hasLabels
+ * @property {{call?: ShownCall}} [client] writes the followed key
+ * @property {number} [checked] the follower whose consistency check is pointed out
+ */
 
 const YES = html`<path class="sign" d="M-4 0L-1 3L4 -3"/>`;
 const NO = html`<path class="sign" d="M-3 -3L3 3M3 -3L-3 3"/>`;
@@ -24,7 +30,7 @@ const QUESTION = html`<text class="sign" y="4.5">?</text>`;
 const LABEL_HEIGHT = 17;
 
 /** @param {Motion} motion @param {Layout} layout @param {Options} options */
-export function drawTraffic({ flights, errands }, layout, { picked, hasLabels, client }) {
+export function drawTraffic({ flights, errands }, layout, { picked, hasLabels, client, checked }) {
   const located = flights.flatMap((flight) => locate(flight, layout) ?? []);
   const taken = [...boxesOf(layout), ...located.map(({ place, shape }) => boxAround(place, Math.min(shape.reach, 9)))];
   if (client) taken.push(clientBox(layout));
@@ -32,7 +38,9 @@ export function drawTraffic({ flights, errands }, layout, { picked, hasLabels, c
   const messages = located.map(({ flight: { message, progress, loss }, place, shape }) => {
     const { body, from, to } = message;
     const pick = pickOf(message);
-    const words = loss && progress >= 1 ? 'lost' : labelOf(body);
+    const isChecked = to === checked && body.kind === 'AppendEntries';
+    const label = isChecked ? `prev ${body.prev.index}, term ${body.prev.term}` : labelOf(body);
+    const words = loss && progress >= 1 ? 'lost' : label;
     // In a crowd, one label stands for its like.
     const isNamed = (hasLabels && !(located.length > 4 && named.has(words))) || pick === picked;
     const box = isNamed && words ? placeLabel(words, place, shape.reach, layout, taken) : undefined;
@@ -94,7 +102,8 @@ function labelOf(body) {
   if ('cause' in body && !isGrant(body)) return body.reason;
   switch (body.kind) {
     case 'AppendEntriesReply':
-      return body.matched === undefined ? 'no match' : `stored to ${body.matched}`;
+      if (body.matched !== undefined) return `stored to ${body.matched}`;
+      return body.prev ? `no match at ${body.prev.index}` : 'no match';
     case 'PreVote':
       return 'PreVote (addition)';
     case 'PreVoteReply':

@@ -2,17 +2,19 @@
 
 /** @import {Excerpt} from '#playground/excerpts' */
 /** @import {Mutants} from '#playground/rules' */
+/** @import {Departure} from '#stories/guide' */
 /** @import {Story} from '#stories/shelf' */
 /** @import {Part} from '#text/markup' */
 /** @import {View} from '#view' */
 import { course, FIRST_LESSON } from '#course/lessons';
+import { drawRoles } from '#course/roles';
 import { element, show } from '#draw/dom';
 import { Cluster, REST_MS } from '#live/cluster';
 import { Panel } from '#live/panel';
 import { CHALLENGE_START, CHALLENGES } from '#playground/challenges';
 import { Clock } from '#playground/clock';
 import { Engine } from '#playground/engine';
-import { offerCode } from '#playground/excerpts';
+import { CodePanel } from '#playground/excerpts';
 import { LIMITS, parseLink, waitOf } from '#playground/link';
 import { ruleStories } from '#playground/rules';
 import { Simulation } from '#playground/simulation';
@@ -34,11 +36,10 @@ export async function openPlayground(view) {
   addEventListener('hashchange', () => location.reload());
   /** @type {{module: string, mutants: Mutants, excerpts: Record<string, Excerpt>}} */
   const { module, mutants, excerpts } = JSON.parse(element('cluster').textContent);
-  offerCode(view, excerpts);
   const engine = await Engine.load(module).catch((error) => {
     show('trouble', html`The playground needs a current browser with WebAssembly turned on: ${messageOf(error)}.`);
   });
-  if (engine) await new Playground(view, engine, mutants).open(location.hash);
+  if (engine) await new Playground(view, engine, mutants, excerpts).open(location.hash);
 }
 
 class Playground {
@@ -48,6 +49,7 @@ class Playground {
   #cluster;
   #panel;
   #clock;
+  #code;
   #isOpening = true;
   /** The address stays as it came until the reader acts. */
   #hasActed = false;
@@ -58,19 +60,21 @@ class Playground {
   /** A warning that stays until the reader acts again. @type {Part} */
   #complaint;
 
-  /** @param {View} view @param {Engine} engine @param {Mutants} mutants */
-  constructor(view, engine, mutants) {
+  /** @param {View} view @param {Engine} engine @param {Mutants} mutants @param {Record<string, Excerpt>} excerpts */
+  constructor(view, engine, mutants, excerpts) {
     this.#view = view;
     this.#engine = engine;
     this.#simulation = new Simulation(view, engine);
     this.#cluster = new Cluster(view, this.#simulation);
     this.#clock = new Clock(this.#cluster, this.#simulation);
+    this.#code = new CodePanel(view, excerpts);
 
     const rules = ruleStories(this.#simulation, mutants);
     this.#panel = new Panel(this.#cluster, [course(this.#simulation, rules), CHALLENGES, STORIES, rules]);
     this.#panel.guide.onOpen = (story) => this.#prepare(story);
-    this.#panel.guide.onClose = async ({ kind }) => {
-      if (kind === 'lesson' || kind === 'rule') await this.#clock.startAnew(FIRST_SETUP);
+    this.#panel.guide.onClose = async ({ kind }, departure) => {
+      if (departure) await this.#playOn(departure);
+      else if (kind === 'lesson' || kind === 'rule') await this.#clock.startAnew(FIRST_SETUP);
     };
     this.#simulation.onRewind = (undone) => this.#keepFuture(undone);
     view.drawExtras = () => this.#draw();
@@ -135,6 +139,20 @@ class Playground {
     this.#storyStart = this.#simulation.script?.link;
   }
 
+  /** Begins free play at a moment of a lesson. What the lesson would have done next does not happen. @param {Departure} departure */
+  async #playOn({ t, isRecording }) {
+    await this.#simulation.returnTo(t);
+    await this.#clock.settle();
+
+    if (isRecording)
+      this.#view.remark = { text: html`These servers have the rule. They went through the same actions.` };
+    this.#view.followed = { key: this.#simulation.key };
+    // Play then goes on to the present, and no longer stops where the lesson's film ended.
+    this.#view.player.replay(t, Infinity);
+    this.#view.player.seek(t);
+    this.#view.refresh();
+  }
+
   /** The browser's Back button leads to the future that the reader is about to replace. @param {number} undone */
   #keepFuture(undone) {
     const link = this.#link;
@@ -179,6 +197,7 @@ class Playground {
     show('trouble', html`${this.#trouble()}`);
     if (this.#isOpening) return;
     this.#panel.draw();
+    this.#drawCourse();
     this.#clock.draw(this.#panel.guide.allowsActions);
     element('live').hidden = !this.#view.player.isLive;
     // A saved file would explain a mutant's events as if they followed the rules.
@@ -187,6 +206,14 @@ class Playground {
     const link = this.#link;
     element('link').hidden = !link;
     element('link', HTMLAnchorElement).href = `${link ?? '#'}&t=${this.#view.player.t}`;
+  }
+
+  #drawCourse() {
+    const { story, stage } = this.#panel.guide.current ?? {};
+    const lesson = stage?.lesson;
+    show('roles', html`${lesson && drawRoles(this.#cluster.history, this.#view.player.t)}`);
+    element('view').classList.toggle('about-roles', lesson?.isAboutRoles === true);
+    this.#code.draw(story?.kind === 'lesson' ? `${story.name} ${stage?.step}` : undefined);
   }
 
   /** @returns {Part} */

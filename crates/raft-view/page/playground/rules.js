@@ -25,6 +25,7 @@ import { chip, quoted } from '#text/words';
  * @property {Markup} question
  * @property {{until: string, passage: Passage}[]} chapters each plays up to a mark of the timeline, the last to the damage
  * @property {Passage} answer
+ * @property {Markup} property names and states the safety property that needs the rule
  * @property {string[]} code the excerpts of the source that hold the rule
  * @property {string} [startsAt] the mark at which the mutant's replay begins, if not the first
  * @property {string} repeatsFrom the same for the real code: the last mark before the rule makes a difference
@@ -86,6 +87,8 @@ const RULES = [
           or a term can have two leaders.`,
       ],
     ],
+    property: html`This rule protects <dfn>Election Safety</dfn>: at most one leader is elected in a term. Without it, two
+      leaders can create different entries with the same index and term, which breaks <dfn>Log Matching</dfn> too.`,
     code: ['deny_second_vote', 'save_vote', 'await_disk'],
     commentary(event, { me, world }) {
       if (event.type === 'fault' && event.fault === 'kill')
@@ -139,6 +142,8 @@ const RULES = [
           needs a majority, and a server that is in both refuses.`,
       ],
     ],
+    property: html`This rule protects <dfn>Leader Completeness</dfn>: once an entry is committed, the leader of every later term
+      has it. So entries only ever need to flow from the leader to its followers.`,
     code: ['compare_logs'],
   },
   {
@@ -194,6 +199,8 @@ const RULES = [
       [does(2, 'append'), html`n3 overwrites ${A} here too, but nothing was promised.`],
       [does(3, 'commit'), html`Now n3 has committed its own log, so ${A} never takes effect.`],
     ],
+    property: html`This rule protects <dfn>Leader Completeness</dfn> too, and with it <dfn>State Machine Safety</dfn>: no two
+      servers ever apply different entries at the same index. So all pass through the same values, in the same order.`,
     code: ['commit_own_term', 'begin_term'],
   },
 ];
@@ -220,12 +227,17 @@ async function tellRule(rule, { link, events }, simulation, stage) {
   } finally {
     // A reader who leaves gets real servers back, too.
     simulation.start(setup, tellDamage);
+    for (const action of actions) simulation.run(action);
   }
-  for (const action of actions) simulation.run(action);
   const damage = cluster.history.moments.find(({ mark }) => mark === TWO_LEADERS || mark === LOST_ENTRY);
   if (damage) throw new Error(`the rule has not prevented the damage: ${damage.mark}`);
   const stretch = { from: begin(rule.repeatsFrom, stage), until: cluster.history.end, code: rule.code };
-  return play('With the rule.', rule.answer, stretch, stage);
+  const answer = play('With the rule.', rule.answer, stretch, stage);
+  const { lesson } = stage;
+  if (!lesson) return spaced([answer, rule.property]);
+
+  await stage.ask(answer, 'Name the guarantee');
+  return lesson.play([[lesson.until ?? lesson.now, rule.property]], { code: rule.code });
 }
 
 /** @param {Rule} rule @param {Event[]} events @param {Simulation} simulation @param {Stage} stage */

@@ -61,23 +61,32 @@ export class Simulation {
     this.setTime('virtual');
   }
 
-  /** Runs the script again, up to a time. @param {number} t */
+  /** Makes a time the present, for an action of the reader. @param {number} t */
   async rewind(t) {
+    const count = (/** @type {string[]} */ all) => all.filter((action) => !/^(wait|step)/.test(action)).length;
+    if (this.script) this.onRewind(count(this.script.upTo(Infinity)) - count(this.#actionsUpTo(t)));
+    await this.returnTo(t);
+  }
+
+  /** Runs the script again, up to a time. @param {number} t */
+  async returnTo(t) {
     const { script, time } = this;
-    const { followed, remark, recording } = this.#view;
+    const { followed, remark } = this.#view;
     if (!script) return;
 
-    // The times of events are rounded down, so one that is shown may lie up to a microsecond later.
-    const { events } = recording.history;
-    const latest = events[countUntil(events, t) - 1]?.t ?? -1;
-    const actions = script.upTo(Math.max(Math.floor(t), latest + 1));
-    const count = (/** @type {string[]} */ all) => all.filter((action) => !/^(wait|step)/.test(action)).length;
-    this.onRewind(count(script.upTo(Infinity)) - count(actions));
-
+    const actions = this.#actionsUpTo(t);
     this.start(script.setup);
     await this.runAll(actions);
     this.setTime(time);
     Object.assign(this.#view, { followed, remark });
+  }
+
+  /** @param {number} t */
+  #actionsUpTo(t) {
+    // The times of events are rounded down, so one that is shown may lie up to a microsecond later.
+    const { events } = this.#view.recording.history;
+    const latest = events[countUntil(events, t) - 1]?.t ?? -1;
+    return this.script?.upTo(Math.max(Math.floor(t), latest + 1)) ?? [];
   }
 
   /** Shows a recording until the next start. @param {Event[]} events @param {Commentary} commentary */

@@ -8,12 +8,15 @@ import { attributeAt, element, isRepeated, show } from '#draw/dom';
 import { Stage } from '#stories/stage';
 import { html } from '#text/markup';
 
-/** @typedef {{story: Story, stage: Stage, outcome?: 'done' | 'failed', hasShownCode?: boolean}} Telling */
+/** @typedef {{story: Story, stage: Stage, outcome?: 'done' | 'failed'}} Telling */
+/** @typedef {{t: number, isRecording: boolean}} Departure the moment of a lesson at which free play begins */
 
-/** The button of a lesson that each key presses. */
+/** The button of a lesson that each key presses. A presenter's remote may send Page Down and Page Up. */
 const KEYS = new Map([
   ['ArrowRight', '.primary'],
+  ['PageDown', '.primary'],
   ['ArrowLeft', '[data-story=back]'],
+  ['PageUp', '[data-story=back]'],
   [' ', '[data-story=pause]'],
 ]);
 
@@ -24,7 +27,7 @@ const minorButton = (choice, title) =>
 export class Guide {
   /** Called before a story begins. @type {(story: Story) => Promise<void>} */
   onOpen = async () => {};
-  /** Called after a story has cleaned up. @type {(story: Story) => Promise<void>} */
+  /** Called after a story has cleaned up. @type {(story: Story, departure?: Departure) => Promise<void>} */
   onClose = async () => {};
   /** @type {Telling | undefined} */
   current;
@@ -52,10 +55,10 @@ export class Guide {
   #press(event) {
     const { key, altKey, metaKey, repeat, target } = event;
     const selector = KEYS.get(key);
-    if (!selector || !this.current?.stage.lesson || altKey || metaKey || repeat) return;
-    if (document.querySelector('dialog[open]')) return;
+    if (!selector || !this.current?.stage.lesson || altKey || metaKey || repeat || event.defaultPrevented) return;
     // Space presses a button that has the focus, except the main one, which still has it from starting the film.
-    const isOnButton = target instanceof Element && target.matches('button:not([data-story=skip]), [role=button]');
+    const isOnButton =
+      target instanceof Element && target.matches('button:not([data-story=skip]), [role=button], summary');
     if (key === ' ' && isOnButton) return;
 
     event.preventDefault();
@@ -74,12 +77,23 @@ export class Guide {
     const { player } = this.#cluster.view;
     if (choice === 'proceed') current?.stage.prompt.proceed?.();
     else if (choice === 'close') this.#close();
+    else if (choice === 'free') this.#playFreely();
     else if (choice === 'pause') player.toggle();
     else if (choice === 'skip') player.seek(current?.stage.lesson?.until ?? player.t);
     else if (choice === 'again') current?.stage.lesson?.replay();
-    else if (choice === 'code' && current) current.hasShownCode = true;
     else if (choice === 'back' && current) this.#goBack(current);
     else if (choice !== undefined) this.open(choice);
+  }
+
+  /** Whether the reader is at the first step of the course. */
+  get #isAtStart() {
+    return this.current?.story === this.#stories[0] && this.current.stage.step === 1;
+  }
+
+  #playFreely() {
+    const { t, isLive } = this.#cluster.view.player;
+    // A visitor who skips the course wants a cluster, and not the single server with which the course begins.
+    this.#close(this.#isAtStart ? undefined : { t, isRecording: !isLive });
   }
 
   /** @param {Telling} telling of a lesson */
@@ -110,7 +124,8 @@ export class Guide {
     return Promise.race([waits, this.#previous]);
   }
 
-  #close() {
+  /** @param {Departure} [departure] */
+  #close(departure) {
     const { current } = this;
     const { view } = this.#cluster;
     this.current = undefined;
@@ -120,7 +135,7 @@ export class Guide {
     if (!current) return;
 
     current.stage.leave();
-    this.#previous = this.#previous.then(() => this.onClose(current.story));
+    this.#previous = this.#previous.then(() => this.onClose(current.story, departure));
   }
 
   draw() {
@@ -134,9 +149,8 @@ export class Guide {
     if (stage.prompt.isOver?.()) stage.prompt.proceed?.();
     element('story').dataset.state = outcome ?? (stage.prompt.proceed ? 'asking' : 'running');
 
-    const isFirst = current.story === this.#stories[0] && stage.step === 1;
     const others = stage.lesson
-      ? [!isFirst && minorButton('back', 'Back'), this.#drawFilmButton(stage.lesson)]
+      ? [!this.#isAtStart && minorButton('back', 'Back'), this.#drawFilmButton(stage.lesson)]
       : minorButton('close', 'Close');
     const text = !stage.lesson && stage.prompt.text;
     show('story', html`<p>${text}</p><div class="row">${this.#drawMainButton(current)}${others}</div>`);
@@ -165,15 +179,13 @@ export class Guide {
   }
 
   /** @param {Telling} telling */
-  #drawMainButton({ story, stage: { prompt, lesson }, outcome, hasShownCode }) {
+  #drawMainButton({ story, stage: { prompt, lesson }, outcome }) {
     /** @type {(choice: string, title: string) => Markup} */
     const button = (choice, title) =>
       html`<button type="button" class="primary" data-story="${choice}">${title}</button>`;
     if (outcome === 'failed') return button(story.name, 'Start again');
     // The next step must not hide a part of this one's text.
     if (lesson && !lesson.isShown) return button('skip', 'Skip ahead');
-    if (outcome === 'done' && lesson?.code && !hasShownCode)
-      return html`<button type="button" class="primary" data-story="code" data-code="${lesson.code.join(' ')}">Show the code</button>`;
 
     const next = this.#stories[this.#stories.indexOf(story) + 1];
     if (outcome === 'done' && story.kind === 'challenge' && next?.kind !== 'challenge')
@@ -194,7 +206,7 @@ export class Guide {
     );
     const title = this.#shelves.length > 1 ? 'Contents' : this.#shelves[0].label;
     return html`<button type="button" class="link" popovertarget="menu">${title}</button>
-      <div id="menu" popover>${shelves}</div>${this.current?.stage.lesson && minorButton('close', 'Free play')}`;
+      <div id="menu" popover>${shelves}</div>${this.current?.stage.lesson && minorButton('free', 'Free play')}`;
   }
 }
 
@@ -204,10 +216,13 @@ async function tell(story, stage) {
     stage.advance(await story(stage));
     return 'done';
   } catch (error) {
-    const isHealed = await stage.endFaults().then(
-      () => true,
-      () => false,
-    );
+    // The cluster of a lesson is replaced, or goes on in free play with its faults.
+    const isHealed =
+      !stage.lesson &&
+      (await stage.endFaults().then(
+        () => true,
+        () => false,
+      ));
     stage.say(
       html`The story has stopped: ${error instanceof Error && error.message}.
         ${isHealed && 'Its faults have been ended.'}`,

@@ -58,6 +58,6 @@ function followsSnapshot({ t, from }, matched, messages) {
   );
 }
 
-/** @param {string[]} names of excerpts */
-export const codeLink = (names) =>
-  html`<button type="button" class="link" data-code="${names.join(' ')}">Show the code</button>`;
+/** @param {'open' | 'closed'} panel */
+export const codeLink = (panel) =>
+  html`<button type="button" class="link" data-code>${panel === 'open' ? 'Hide' : 'Show'} the code</button>`;

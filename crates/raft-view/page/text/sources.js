@@ -10,6 +10,7 @@ const SECTIONS = {
   '§ 3.5': ['Log replication', '§ 5.3'],
   '§ 3.6.1': ['Election restriction', '§ 5.4.1'],
   '§ 3.6.2': ['Committing entries from previous terms', '§ 5.4.2'],
+  '§ 3.6.3': ['Safety argument', '§ 5.4.3'],
   '§ 3.8': ['Persisted state and server restarts', 'Figure 2'],
   '§ 3.9': ['Timing and availability', '§ 5.6'],
   '§ 3.10': ['Leadership transfer extension'],
