@@ -73,7 +73,8 @@ test('a value is known only as far as the applied entries tell it', () => {
   assert.equal(valueAfter(key, set, entry(2, 'del', 'ab')), null);
   for (const later of [entry(2, 'txn'), entry(2, 'incr', 'ab'), entry(2, 'del-prefix', 'a'), run(2, 1)])
     assert.equal(valueAfter(key, set, later), undefined);
-  assert.equal(valueAfter({ ...key, known: { index: 1, value: '0' } }, run(1, 1), entry(2, 'no-op')), '0');
+  const readings = [{ first: 1, last: 1, value: '0' }];
+  assert.equal(valueAfter({ ...key, readings }, run(1, 1), entry(2, 'no-op')), '0');
 });
 
 test('the client waits from its request to its response', () => {

@@ -6,10 +6,11 @@
 import { between, countUntil } from '#model/sorted';
 
 /** @typedef {string | null} Value `null` if the key does not exist */
+/** @typedef {{first: number, last: number, value: Value}} Reading what a read has found, and for which applied indexes */
 /**
  * @typedef {object} Followed
  * @property {string} key
- * @property {{index: number, value: Value}} [known] its value as of an index
+ * @property {Reading[]} [readings] oldest first
  * @property {number} [since] earlier requests are not shown
  */
 /** @typedef {{request: EventOf<'request'>, response?: EventOf<'response'>, isOrphaned?: boolean}} Call
@@ -34,10 +35,11 @@ function mayChange({ operation, key: own }, key) {
  * @param {World} world
  * @returns {Value | undefined}
  */
-export function valueOn({ key, known }, server, world) {
+export function valueOn({ key, readings }, server, world) {
   if (server.incarnation === undefined) return undefined;
   for (let index = server.applied; index > 0; index--) {
-    if (index === known?.index) return known.value;
+    const reading = readings?.findLast(({ first, last }) => first <= index && index <= last);
+    if (reading) return reading.value;
     const command = world.commandAt(server, index);
     if (!command) return undefined;
     if (!mayChange(command, key)) continue;

@@ -161,7 +161,7 @@ export class Stage {
     const leader = await this.leader();
     this.cluster.view.followed = {
       key: this.key,
-      known: { index: leader.commit, value },
+      readings: [{ first: leader.commit, last: leader.commit, value }],
       since: this.cluster.history.end,
     };
     return leader;
