@@ -152,6 +152,23 @@ describe('the page', NEEDS_BROWSER, () => {
     await (await Reader.open(t, browser, link)).sees('#clock', new RegExp(moment));
   });
 
+  test('shows the value that the servers have, whatever their logs ask for', async (t) => {
+    const reader = await openLive(t);
+    await reader.write('owner', 'ana', 'n1');
+    await reader.click('Live');
+
+    await assert.rejects(cluster.raftctl(['set', 'owner', 'bob', '--if-absent']));
+    await reader.page
+      .getByRole('button', { name: /^n1, entry .* owner=bob, committed, applied/ })
+      .first()
+      .waitFor();
+    const [, found] = await reader.sees('#explanation', /finds (\w+) on n1, n2 and n3\./);
+    assert.equal(found, 'ana');
+
+    await cluster.raftctl(['del', '--prefix', 'own']);
+    await reader.sees('#explanation', /finds nothing on n1, n2 and n3\./);
+  });
+
   test('reads a key through another server', async (t) => {
     const reader = await openLive(t);
     await reader.write('colour', 'green', 'n1');

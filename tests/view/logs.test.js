@@ -1,9 +1,9 @@
-// What the logs show: values, conflicts, idle no-ops, and what the leader knows of its followers.
+// What the logs show: conflicts, idle no-ops, and what the leader knows of its followers.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { drawLogs } from '../../crates/raft-view/page/draw/logs.js';
-import { callAt, valueOn } from '../../crates/raft-view/page/model/following.js';
+import { callAt } from '../../crates/raft-view/page/model/following.js';
 import { tagText } from '../../crates/raft-view/page/text/commands.js';
 import { append, applied, ELECTION, entry, historyOf, plain, receive, run, send, state } from './support/events.js';
 
@@ -60,21 +60,6 @@ test('cells show their commands in a cluster of five too', () => {
 test('on a tag, the key gives way to the value', () => {
   assert.equal(tagText(['config/colour', '=green']), 'conf…=green');
   assert.equal(tagText(['x', '=0123456789abc']), 'x=01234567…');
-});
-
-test('a value is known only as far as the applied entries tell it', () => {
-  const valueAfter = (followed, ...log) => {
-    const { world } = historyOf(...applied(1, ...log));
-    return valueOn(followed, world.server(1), world);
-  };
-  const [key, set] = [{ key: 'ab' }, entry(1, 'set', 'ab', '1')];
-  assert.equal(valueAfter(key, set, entry(2, 'no-op'), entry(3, 'set', 'b', '2')), '1');
-  assert.equal(valueAfter(key, entry(1, 'no-op')), null);
-  assert.equal(valueAfter(key, set, entry(2, 'del', 'ab')), null);
-  for (const later of [entry(2, 'txn'), entry(2, 'incr', 'ab'), entry(2, 'del-prefix', 'a'), run(2, 1)])
-    assert.equal(valueAfter(key, set, later), undefined);
-  const readings = [{ first: 1, last: 1, value: '0' }];
-  assert.equal(valueAfter({ ...key, readings }, run(1, 1), entry(2, 'no-op')), '0');
 });
 
 test('the client waits from its request to its response', () => {

@@ -36,6 +36,7 @@ const MODULES: &[(&str, &str)] = modules![
     "live/offers",
     "live/page",
     "live/panel",
+    "live/readings",
     "live/remote",
     "live/save",
     "live/source",

@@ -17,6 +17,7 @@ export const START = MEMBERS.voters.map((node) => state(0, node));
 export const send = (t, node, peer, message) => ({ t, node, type: 'send', peer, message });
 export const receive = (t, node, peer, message) => ({ t, node, type: 'receive', peer, message });
 export const fault = (t, node, fault, peer) => ({ t, node, type: 'fault', fault, peer });
+export const gap = (t, node, reason) => ({ t, node, type: 'gap', reason });
 export const role = (t, node, from, role, term, cause) => ({
   t,
   node,
@@ -66,6 +67,15 @@ export const ELECTION = [
 ];
 
 export const historyOf = (...events) => Recording.of([...START, ...events]).history;
+
+/** The same in the playground, where the page knows everything. */
+export function playgroundOf(...events) {
+  const recording = new Recording();
+  recording.clear({ tellsEveryRequest: true });
+  recording.add([...START, ...events]);
+  recording.release(Infinity);
+  return recording.history;
+}
 
 /** Returns a sentence as a reader sees it. */
 export const plain = ({ text }) => text.source.replace(/<[^>]*>/g, '').replace(/\s+/g, ' ');

@@ -48,6 +48,8 @@ export async function post(url, body, { headers, credentials, timeoutMs }) {
 
 /** A paused server accepts a request and never responds. */
 const TIMEOUT_MS = 10_000;
+/** The picture waits for a local read, but no longer than for events. */
+const LOCAL_READ_MS = 1_500;
 
 /** Where the page's own server is. A proxy may serve it below a path. */
 export const home = () => `${location.origin}${location.pathname.replace(/\/?$/, '/')}`;
@@ -85,8 +87,14 @@ export class Nodes {
     return JSON.parse(await this.#post(address, 'read', { key })).value;
   }
 
+  /** Reads a server's own copy. @param {string} address @param {string} key @returns {Promise<string | null>} */
+  async readLocally(address, key) {
+    const body = { key, local: true, timeout_ms: LOCAL_READ_MS };
+    return JSON.parse(await this.#post(address, 'read', body, LOCAL_READ_MS)).value;
+  }
+
   /** @param {string} address @param {string} call @param {object} body */
-  #post(address, call, body) {
+  #post(address, call, body, timeoutMs = TIMEOUT_MS) {
     const isHome = address === location.host;
     const headers = {
       ...(this.#authorization && { Authorization: this.#authorization }),
@@ -95,6 +103,6 @@ export class Nodes {
     };
     const server = isHome ? home() : `${location.protocol}//${address}/`;
     // A browser shows its client certificate to another member only as credentials.
-    return post(`${server}view/${call}`, body, { headers, credentials: 'include', timeoutMs: TIMEOUT_MS });
+    return post(`${server}view/${call}`, body, { headers, credentials: 'include', timeoutMs });
   }
 }

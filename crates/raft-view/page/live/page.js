@@ -8,6 +8,7 @@ import { Control } from '#live/control';
 import { Feed } from '#live/feed';
 import { home, Nodes } from '#live/nodes';
 import { Panel } from '#live/panel';
+import { Readings } from '#live/readings';
 import { Remote } from '#live/remote';
 import { SECOND } from '#model/format';
 import { idsOf } from '#model/world';
@@ -22,7 +23,8 @@ const SILENCE_SECONDS = 2;
 export function goLive(view) {
   const [nodes, control] = [new Nodes(), Control.of(location.hash)];
   const feed = new Feed(view.recording, view.player, nodes, control);
-  const remote = new Remote(feed, nodes, control);
+  const readings = new Readings(view, feed, nodes);
+  const remote = new Remote(feed, nodes, control, readings);
   const cluster = new Cluster(view, remote);
   const panel = new Panel(cluster, [STORIES]);
   view.drawExtras = () => {
@@ -47,7 +49,7 @@ export function goLive(view) {
   });
   // The controls of another run of the cluster have another token.
   addEventListener('hashchange', () => location.reload());
-  feed.run(() => view.refresh());
+  feed.run(() => readings.update().then(() => view.refresh()));
 }
 
 /** @param {Remote} remote */

@@ -4,6 +4,7 @@
 /** @import {Action, Control} from '#live/control' */
 /** @import {Feed} from '#live/feed' */
 /** @import {Nodes} from '#live/nodes' */
+/** @import {Readings} from '#live/readings' */
 import { Failure } from '#live/nodes';
 
 /** @implements {Backend} */
@@ -12,11 +13,12 @@ export class Remote {
   key = 'story';
   isEncrypted = location.protocol === 'https:';
 
-  /** @param {Feed} feed @param {Nodes} nodes @param {Control | undefined} control */
-  constructor(feed, nodes, control) {
+  /** @param {Feed} feed @param {Nodes} nodes @param {Control | undefined} control @param {Readings} readings */
+  constructor(feed, nodes, control, readings) {
     this.feed = feed;
     this.nodes = nodes;
     this.control = control;
+    this.readings = readings;
   }
 
   get status() {
@@ -33,8 +35,10 @@ export class Remote {
     return mayWrite ? reached.map(([id]) => id).sort((a, b) => a - b) : [];
   }
 
-  catchUp() {
-    return this.feed.catchUp();
+  async catchUp() {
+    await this.feed.catchUp();
+    // The value of the followed key can be read only until the next write.
+    await this.readings.update();
   }
 
   next() {

@@ -15,6 +15,8 @@ export class Source {
   failure;
   /** When it last responded, by `performance.now`. */
   respondedAt = -Infinity;
+  /** When the poll began to which it last responded. Its events up to then have been read. */
+  polledAt = -Infinity;
   /** Whether the recording has been told that its events are missing. */
   isSilent = false;
   /** Whether its events come through the page's own server, since the browser does not reach it. */
@@ -90,6 +92,7 @@ export class Source {
 
   async #read() {
     const login = this.#nodes.logins;
+    const began = performance.now();
     try {
       do {
         const events = await this.#fetch();
@@ -98,6 +101,7 @@ export class Source {
         this.#events.push(...events);
       } while (this.header?.more);
       [this.failure, this.#failures, this.respondedAt] = [undefined, 0, performance.now()];
+      this.polledAt = began;
     } catch (error) {
       this.failure = error instanceof Failure ? error : new Failure(`invalid response from ${this.address}`);
       this.#failedLogin = login;

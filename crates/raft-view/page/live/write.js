@@ -76,7 +76,10 @@ export class WriteBox {
   async #write(id, key, value) {
     const cluster = this.#cluster;
     cluster.view.pick('');
-    Object.assign(cluster.view, { followed: { key }, remark: { text: html`Writing through n${id}…` } });
+    // The replays of earlier writes keep their values.
+    const { followed } = cluster.view;
+    const readings = followed?.key === key ? followed.readings : undefined;
+    Object.assign(cluster.view, { followed: { key, readings }, remark: { text: html`Writing through n${id}…` } });
     const from = await cluster.branch();
     const failure = await cluster.write(id, key, value, TIMEOUT_MS);
     await cluster.now();

@@ -1,4 +1,7 @@
 // The key that the reader follows: its value on each server, and the latest request to write it.
+//
+// The log of real servers holds requests, not their results. A `set` changes nothing if it is a retry, if its condition
+// fails, or if the store refuses it, and no event says so. Only a read tells the value, and the log for how long it holds.
 
 /** @import {Command, EventOf} from '#model/format' */
 /** @import {History} from '#model/history' */
@@ -18,36 +21,64 @@ import { between, countUntil } from '#model/sorted';
 
 /** These operations never change a key. */
 const HARMLESS = new Set(['no-op', 'configuration', 'compact', 'quota', 'users', 'roster', 'grant', 'keep-alive']);
+/** These change no other key than the one that is recorded. A `del` may be the start of a range. */
+const OF_ONE_KEY = new Set(['set', 'cas', 'incr']);
 /** A call is looked for among so many of the latest requests and responses. */
 const CANDIDATES = 200;
 
-/** @param {Command} command @param {string} key */
-function mayChange({ operation, key: own }, key) {
-  if (own === undefined) return !HARMLESS.has(operation);
-  // A deletion is recorded with the start of its range.
-  return operation.startsWith('del') ? key.startsWith(own) : own === key;
+/** Whether a command may be about a key. A long key is recorded only by its start. @param {Command | undefined} command @param {string} key */
+export function names(command, key) {
+  const own = command?.key;
+  if (own === undefined) return false;
+  return own === key || (own.endsWith('…') && key.startsWith(own.slice(0, -1)));
+}
+
+/** @param {Command | undefined} command @param {string} key */
+function mayChange(command, key) {
+  if (!command) return true;
+  if (HARMLESS.has(command.operation)) return false;
+  const isOfOneKey = OF_ONE_KEY.has(command.operation) && command.key !== undefined;
+  return !isOfOneKey || names(command, key);
 }
 
 /**
- * Returns the value that a server has applied, or `undefined` if the recorded entries do not tell it.
+ * Returns the last entry that a server has applied and that may have changed a key, or 0.
+ * @param {string} key
+ * @param {Server} server
+ * @param {World} world
+ */
+export function lastChangeOf(key, server, world) {
+  let index = server.applied;
+  while (index > 0 && !mayChange(world.commandAt(server, index), key)) index--;
+  return index;
+}
+
+/** Whether the events show how far a server has applied its log. @param {Server} server @param {World} world */
+function isAppliedKnown({ incarnation, gap, process, applied, longestLogAtPause = 0 }, world) {
+  if (incarnation === undefined || gap) return false;
+  // The last events before a pause can be read only after it.
+  return world.isComplete || process !== 'paused' || applied >= longestLogAtPause;
+}
+
+/**
+ * Returns the value that a server has applied, or `undefined` if the page cannot tell.
  * @param {Followed} followed
  * @param {Server} server
  * @param {World} world
  * @returns {Value | undefined}
  */
 export function valueOn({ key, readings }, server, world) {
-  if (server.incarnation === undefined) return undefined;
-  for (let index = server.applied; index > 0; index--) {
-    const reading = readings?.findLast(({ first, last }) => first <= index && index <= last);
-    if (reading) return reading.value;
-    const command = world.commandAt(server, index);
-    if (!command) return undefined;
-    if (!mayChange(command, key)) continue;
-    if (command.key !== key) return undefined;
-    if (command.operation === 'set') return command.value;
-    return command.operation.startsWith('del') ? null : undefined;
-  }
-  return null;
+  if (!isAppliedKnown(server, world)) return undefined;
+
+  // All servers have the same data at the same index, so it does not matter which of them was read.
+  const changed = lastChangeOf(key, server, world);
+  const reading = readings?.findLast(({ first, last }) => first <= server.applied && changed <= last);
+  if (reading) return reading.value;
+  if (!world.isComplete) return undefined;
+
+  if (changed === 0) return null;
+  const command = world.commandAt(server, changed);
+  return command?.operation === 'set' ? command.value : undefined;
 }
 
 /** Returns a key's last write up to a time. @param {Followed} followed @param {History} history @param {number} t */

@@ -27,7 +27,7 @@ export class History {
   /** @type {Event[]} */
   events = [];
   /** The world after the last event. */
-  world = new World();
+  world;
   /** @type {Map<number, Phase[]>} */
   lanes = new Map();
   /** @type {Proposal[]} */
@@ -50,6 +50,7 @@ export class History {
 
   /** @param {number} start @param {Narration} [narration] */
   constructor(start, narration) {
+    this.world = new World(narration?.tellsEveryRequest ?? false);
     this.film = new Film(start);
     this.#narrator = new Narrator(start, narration);
   }

@@ -105,6 +105,11 @@ export class Recording {
     if (Number.isFinite(until)) this.history.extendTo(until);
   }
 
+  /** Whether the history lacks events that tell how far a server has applied its log. @param {number} node */
+  isBehind(node) {
+    return this.#held.some((event) => event.node === node && ['apply', 'state', 'gap'].includes(event.type));
+  }
+
   /** Discards old events if there are too many. Returns false if some after `kept` would go. @param {number} kept */
   makeRoom(kept) {
     const { events } = this.history;

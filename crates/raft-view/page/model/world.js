@@ -3,7 +3,7 @@
 /** @import {Event, EventOf, Members, Position, Role, Run} from '#model/format' */
 /** @import {Followers} from '#model/progress' */
 import { direction, isGrant } from '#model/format';
-import { appended, compacted, endOf, runAt } from '#model/log';
+import { appended, compacted, endOf, lastIndex, runAt } from '#model/log';
 import { initialProgress, progressAfter } from '#model/progress';
 
 /**
@@ -13,6 +13,7 @@ import { initialProgress, progressAfter } from '#model/progress';
  * @property {number} [incarnation] absent until its first state
  * @property {'running' | 'paused' | 'killed' | 'exited'} process `exited` is only what a peer has concluded
  * @property {number} [pausedAt]
+ * @property {number} [longestLogAtPause] the last index in any server's log when it was paused
  * @property {number} [resumedAt]
  * @property {string} [gap] why its events are missing at present
  * @property {Role} role
@@ -92,9 +93,17 @@ export class World {
   /** The last committed index of each term. A restart makes a server forget it. @type {ReadonlyMap<number, number>} */
   committed = new Map();
 
+  /**
+   * @param {boolean} isComplete whether no event is missing, and every `set` that is applied takes effect. That holds
+   * only in the playground.
+   */
+  constructor(isComplete) {
+    this.isComplete = isComplete;
+  }
+
   copy() {
     const [servers, cuts, delays] = [new Map(this.servers), new Set(this.cuts), new Map(this.delays)];
-    return Object.assign(new World(), { servers, cuts, delays, committed: this.committed });
+    return Object.assign(new World(this.isComplete), { servers, cuts, delays, committed: this.committed });
   }
 
   /** @param {number} id */
@@ -210,7 +219,10 @@ export class World {
     if (fault === 'kill') this.#change(node, { process: 'killed' });
     // It stays down until its first event.
     if (fault === 'restart' && isDown(server)) this.#change(node, { process: 'exited' });
-    if (fault === 'pause') this.#change(node, { process: 'paused', pausedAt: t });
+    if (fault === 'pause') {
+      const longestLogAtPause = Math.max(0, ...[...this.servers.values()].map(lastIndex));
+      this.#change(node, { process: 'paused', pausedAt: t, longestLogAtPause });
+    }
     if (fault === 'resume' && server.process === 'paused') this.#change(node, { process: 'running', resumedAt: t });
     if (fault === 'cut') this.cuts.add(link);
     if (fault === 'heal') this.cuts.delete(link);

@@ -1,6 +1,6 @@
 // What the note says about the thing that was clicked, or about the key that is followed.
 
-/** @import {Followed} from '#model/following' */
+/** @import {Followed, Value} from '#model/following' */
 /** @import {Body} from '#model/format' */
 /** @import {History} from '#model/history' */
 /** @import {Message} from '#model/messages' */
@@ -14,7 +14,7 @@ import { between } from '#model/sorted';
 import { isDown, lookOf, votersOf } from '#model/world';
 import { codeOf } from '#text/code';
 import { IDLE_PURPOSE, purposeOf } from '#text/commands';
-import { html, listed } from '#text/markup';
+import { html, listed, spaced } from '#text/markup';
 import { chip, configuration, duration, entries, quoted, tile } from '#text/words';
 
 /** @typedef {{history: History, world: World, t: number}} Context */
@@ -241,15 +241,23 @@ function meaningOf(body, world) {
  * @returns {Sentence}
  */
 export function explainKey(followed, world) {
-  const running = world.shown().filter((server) => !isDown(server));
+  const servers = world.shown().filter((server) => !isDown(server));
+  const paused = servers.filter(({ process }) => process === 'paused');
+  const running = servers.filter((server) => !paused.includes(server));
   const values = running.map((server) => valueOn(followed, server, world));
-  if (values.every((value) => value === undefined))
-    return { text: html`The latest entries do not show the value of ${quoted(followed.key)}.` };
-  const reads = [...new Set(values)].map((value) => {
-    const found = value === undefined ? 'an unknown value' : value === null ? 'nothing' : quoted(value);
-    return html`${found} on ${listed(running.filter((_, i) => values[i] === value).map(chip))}`;
-  });
-  return {
-    text: html`A local read of ${quoted(followed.key)} finds ${reads.map((read, i) => [i > 0 && '; ', read])}.`,
-  };
+  const having = (/** @type {Value | undefined} */ value) =>
+    listed(running.filter((_, i) => values[i] === value).map(chip));
+
+  const key = quoted(followed.key);
+  const found = [...new Set(values)].filter((value) => value !== undefined);
+  const reads = found.map(
+    (value, i) => html`${i > 0 && '; '}${value === null ? 'nothing' : quoted(value)} on ${having(value)}`,
+  );
+
+  const sentences = [
+    found.length > 0 && html`A local read of ${key} finds ${reads}.`,
+    values.includes(undefined) && html`The page cannot tell the value of ${key} on ${having(undefined)}.`,
+    paused.length > 0 && html`A read gets no answer from ${listed(paused.map(chip))}.`,
+  ];
+  return { text: spaced(sentences.filter(Boolean)) };
 }
