@@ -110,6 +110,7 @@ describe('the page', NEEDS_BROWSER, () => {
     assert.equal(await reader.page.locator('#faults button, #stories button').count(), 0);
     await cluster.xtask('kill', '1');
     await reader.page.getByRole('button', { name: /^n1, (unknown|down)/ }).waitFor();
+    await reader.page.waitForFunction(() => document.getElementById('through').value !== '1');
     await cluster.xtask('restart', '1');
     await reader.page.getByRole('button', { name: /^n1, (follower|leader)/ }).waitFor();
     await reader.sees('#sentence', HEALTHY);

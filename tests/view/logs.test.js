@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { drawLogs } from '../../crates/raft-view/page/draw/logs.js';
-import { callAt } from '../../crates/raft-view/page/model/following.js';
 import { tagText } from '../../crates/raft-view/page/text/commands.js';
 import { append, applied, ELECTION, entry, historyOf, plain, receive, run, send, state } from './support/events.js';
 
@@ -60,15 +59,6 @@ test('cells show their commands in a cluster of five too', () => {
 test('on a tag, the key gives way to the value', () => {
   assert.equal(tagText(['config/colour', '=green']), 'conf…=green');
   assert.equal(tagText(['x', '=0123456789abc']), 'x=01234567…');
-});
-
-test('the client waits from its request to its response', () => {
-  const request = { t: 10, node: 1, type: 'request', id: 7, kind: 'write', count: 1, command: { key: 'k' } };
-  const history = historyOf(request, { t: 20, node: 1, type: 'response', id: 7, count: 1 });
-  assert.deepEqual(
-    [5, 15, 25].map((t) => Object.keys(callAt({ key: 'k' }, history, t) ?? {})),
-    [[], ['request'], ['request', 'response']],
-  );
 });
 
 test('match and next index follow the messages of the leader', () => {

@@ -42,7 +42,9 @@ export async function post(url, body, { headers, credentials, timeoutMs }) {
   const isJson = response.headers.get('Content-Type')?.includes('json');
   // A proxy that gets no response says so with a page of its own.
   if (!isJson && [502, 504].includes(response.status)) return noResponse();
-  const { error, maybe_applied = false } = isJson ? JSON.parse(text) : { error: text.trim(), maybe_applied: false };
+
+  // A proxy may fail after it has forwarded the request, so only a server can rule out that it was applied.
+  const { error = text.trim(), maybe_applied = response.status >= 500 } = isJson ? JSON.parse(text) : {};
   throw new Failure(error, response.status, maybe_applied);
 }
 

@@ -1,14 +1,15 @@
-// What can be done with the thing that is picked: a server, a link, a message, the network or the cluster.
+// What can be done with the thing that is picked: a server, a link, a message, the network or the cluster. And to
+// which server a request goes.
 
 /** @import {Choice} from '#live/choices' */
 /** @import {Backend, Cluster} from '#live/cluster' */
 /** @import {Link, Status} from '#live/control' */
 /** @import {Message} from '#model/messages' */
-/** @import {World} from '#model/world' */
+/** @import {Server, World} from '#model/world' */
 import { hasLinkFaults, linksBetween, linksWithin } from '#live/control';
 import { direction } from '#model/format';
 import { isOnItsWay } from '#model/messages';
-import { isDown, votersOf } from '#model/world';
+import { isDown, lookOf, votersOf } from '#model/world';
 import { pickedMessage } from '#text/explanations';
 
 /** @typedef {[title: string, choice: Choice]} Offer */
@@ -194,4 +195,26 @@ function delayMenu(links) {
     heading: 'Delay in each direction',
     offers: DELAYS_MS.map((ms) => [`${ms} ms`, { do: 'delay', ms, links }]),
   };
+}
+
+/**
+ * Returns the server for a request, unless the reader has chosen one: that of the page while it can serve a request, or
+ * else the leader, or else one that runs.
+ * @param {World} world
+ * @param {number[]} ids the servers that are offered
+ * @param {{home?: number, shown: number}} preferred `shown` is the default so far
+ */
+export function defaultServer(world, ids, { home, shown }) {
+  const running = ids
+    .map((id) => world.server(id))
+    .filter((one) => one.process === 'running' && lookOf(one) !== 'unknown');
+  const hasLeader = (/** @type {Server} */ one) => one.leader !== undefined && world.reachesQuorum(one);
+  const leader = world.leader();
+
+  const best =
+    running.find((one) => one.id === home && hasLeader(one)) ??
+    running.find((one) => one === leader) ??
+    running.find((one) => one.id === shown) ??
+    running.at(0);
+  return best?.id;
 }

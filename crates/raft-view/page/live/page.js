@@ -74,7 +74,8 @@ function troubleOf({ feed, control }, world) {
 
   // Members send events only to the page of a member.
   const members = control?.status?.nodes.map(({ id }) => id) ?? idsOf(world.server(header.node).members);
-  const other = [...feed.sources].find(([id]) => members.includes(id));
+  const isStopped = (/** @type {number} */ id) => world.server(id).process !== 'running';
+  const other = [...feed.sources].find(([id]) => members.includes(id) && !isStopped(id));
   if (other && !members.includes(header.node)) {
     const link = html`<a href="//${other[1].address}/${location.hash}">the page of n${other[0]}</a>`;
     return html`This page came from n${header.node}, which is not a member. Continue on ${link}.`;

@@ -6,7 +6,6 @@ import { attributeAt, element } from '#draw/dom';
 import { Faults } from '#live/faults';
 import { save } from '#live/save';
 import { WriteBox } from '#live/write';
-import { between } from '#model/sorted';
 import { Guide } from '#stories/guide';
 
 export class Panel {
@@ -37,11 +36,7 @@ export class Panel {
 /** Replays from what came just before the leader's candidacy, which is usually its cause. @param {Cluster} cluster */
 function replayElection(cluster) {
   const leader = cluster.world.leader();
-  if (!leader?.candidacy) return;
+  if (!leader?.candidacy || leader.electedAt === undefined) return;
   const { max } = cluster.view.recording.timing;
-  const { t } = leader.candidacy;
-  const won = between(cluster.history.moments, t - 1, Infinity).find(
-    ({ mark }) => mark === `n${leader.id} leads term ${leader.term}`,
-  );
-  cluster.replay(t - 1.5 * max, (won?.t ?? t) + max);
+  cluster.replay(leader.candidacy.t - 1.5 * max, leader.electedAt + max);
 }

@@ -1,14 +1,22 @@
 // The write box: sets or reads a key through any server, and replays what follows from that request.
 
 /** @import {Cluster} from '#live/cluster' */
+/** @import {EventOf} from '#model/format' */
 /** @import {Markup} from '#text/markup' */
 import { element } from '#draw/dom';
+import { defaultServer } from '#live/offers';
+import { names } from '#model/following';
 import { html } from '#text/markup';
 import { quoted } from '#text/words';
 
 const TIMEOUT_MS = 3_000;
 /** The replay does not wait longer for a slow follower. */
 const MAX_ROUNDS = 10;
+const UNTOLD = 'The page cannot replay this write: other writes crowd it out, or its events are missing.';
+
+/** Only root sees keys. @type {(request: EventOf<'request'>, key: string) => boolean} */
+const mayBeWriteOf = ({ kind, command }, key) =>
+  kind === 'write' && (command?.key === undefined || names(command, key));
 
 export class WriteBox {
   #cluster;
@@ -38,15 +46,18 @@ export class WriteBox {
 
   /** @param {boolean} isOffered */
   draw(isOffered) {
-    const { writable: ids, home } = this.#cluster.backend;
+    const { writable: ids, home, rewind } = this.#cluster.backend;
     this.#form.hidden = !isOffered || ids.length === 0;
     const select = element('through', HTMLSelectElement);
     const isListed = ids.join() === [...select.options].map(({ value }) => value).join();
     if (!isListed) select.replaceChildren(...ids.map((id) => new Option(`n${id}`, String(id))));
 
     const { history, view } = this.#cluster;
-    const id = ids.includes(this.#chosen) ? this.#chosen : (home ?? history.worldAt(view.player.t).leader()?.id);
-    if (id && ids.includes(id) && select.value !== String(id)) select.value = String(id);
+    // Real servers get a request in the present, whatever moment is shown.
+    const world = rewind ? history.worldAt(view.player.t) : history.world;
+    const shown = Number(select.value);
+    const id = ids.includes(this.#chosen) ? this.#chosen : defaultServer(world, ids, { home, shown });
+    if (id && id !== shown) select.value = String(id);
   }
 
   /** @param {Markup} text @param {number} id the server that was asked @param {number} from */
@@ -88,17 +99,15 @@ export class WriteBox {
     await cluster.until(() => failure || cluster.hasSpread(index), MAX_ROUNDS);
     cluster.rest();
 
-    const request = cluster
-      .eventsSince('request', from)
-      .find((one) => one.node === id && (one.command?.key ?? key) === key);
+    const request = cluster.eventsSince('request', from).find((one) => one.node === id && mayBeWriteOf(one, key));
     const isTold = request && cluster.history.moments.some(({ t }) => t === request.t);
     const outcome = failure
       ? html`The write through n${id} failed: “${failure.message}”.
         ${failure.maybeApplied ? 'Its client cannot know whether it takes effect' : 'It was not applied'}.`
       : html`n${id} has set ${quoted(key)} to ${quoted(value)}.`;
-    const isCrowded = !isTold && !failure && cluster.backend.time === 'real';
-    this.#report(html`${outcome} ${isCrowded && 'The cluster is too busy to follow a single write.'}`, id, from);
-    if (request && !isCrowded) cluster.replay(request.t - 1);
+    const isUntold = !isTold && !failure && cluster.backend.time === 'real';
+    this.#report(html`${outcome} ${isUntold && UNTOLD}`, id, from);
+    if (request && !isUntold) cluster.replay(request.t - 1);
     cluster.view.refresh();
   }
 }

@@ -6,6 +6,7 @@
 /** @import {Command, EventOf} from '#model/format' */
 /** @import {History} from '#model/history' */
 /** @import {Server, World} from '#model/world' */
+import { RECENT_CLIENTS } from '#model/history';
 import { between, countUntil } from '#model/sorted';
 
 /** @typedef {string | null} Value `null` if the key does not exist */
@@ -16,15 +17,19 @@ import { between, countUntil } from '#model/sorted';
  * @property {Reading[]} [readings] oldest first
  * @property {number} [since] earlier requests are not shown
  */
-/** @typedef {{request: EventOf<'request'>, response?: EventOf<'response'>, isOrphaned?: boolean}} Call
- * `isOrphaned` if its server has died before it responded */
+/**
+ * @typedef {object} Call
+ * @property {EventOf<'request'>} request
+ * @property {EventOf<'response'>} [response]
+ * @property {boolean} [isOrphaned] whether its server has died before it responded
+ * @property {boolean} [isUnrecorded] whether its response may be among the events that are missing
+ * @property {boolean} [mayBeRefused] whether a response without an error may be a refusal of the store
+ */
 
 /** These operations never change a key. */
 const HARMLESS = new Set(['no-op', 'configuration', 'compact', 'quota', 'users', 'roster', 'grant', 'keep-alive']);
 /** These change no other key than the one that is recorded. A `del` may be the start of a range. */
 const OF_ONE_KEY = new Set(['set', 'cas', 'incr']);
-/** A call is looked for among so many of the latest requests and responses. */
-const CANDIDATES = 200;
 
 /** Whether a command may be about a key. A long key is recorded only by its start. @param {Command | undefined} command @param {string} key */
 export function names(command, key) {
@@ -81,20 +86,40 @@ export function valueOn({ key, readings }, server, world) {
   return command?.operation === 'set' ? command.value : undefined;
 }
 
-/** Returns a key's last write up to a time. @param {Followed} followed @param {History} history @param {number} t */
-export function callAt({ key, since = -Infinity }, { clients, lanes }, t) {
+/**
+ * Returns a key's last write up to a time.
+ * @param {Followed} followed
+ * @param {History} history
+ * @param {number} t
+ * @returns {Call | undefined}
+ */
+export function callAt({ key, since = -Infinity }, { clients, lanes, world }, t) {
   const count = countUntil(clients, t);
   /** @type {Call | undefined} */
   let call;
-  for (const event of clients.slice(Math.max(0, count - CANDIDATES), count)) {
-    if (event.type === 'request' && event.kind === 'write' && event.command?.key === key) call = { request: event };
+  // Of consecutive responses with the same outcome, only the first has its ID recorded.
+  let mayBeMerged = false;
+  for (const event of clients.slice(Math.max(0, count - RECENT_CLIENTS), count)) {
+    if (event.type === 'request' && event.kind === 'write' && names(event.command, key)) {
+      call = { request: event };
+      mayBeMerged = false;
+    }
     if (event.type === 'request' && event.kind === 'read' && call?.response) call = undefined;
-    const isResponse = event.type === 'response' && event.node === call?.request.node && event.id === call.request.id;
-    if (call && isResponse) call.response ??= event;
+    if (event.type !== 'response' || event.node !== call?.request.node) continue;
+
+    if (event.id === call.request.id) call.response ??= event;
+    mayBeMerged ||= event.count > 1;
   }
   if (!call || call.request.t <= since) return undefined;
 
-  const phases = between(lanes.get(call.request.node) ?? [], call.request.t, t);
-  if (!call.response && phases.some(({ look }) => look === 'down')) call.isOrphaned = true;
-  return call;
+  // After a restart, the same ID belongs to another request.
+  const { request, response } = call;
+  const phases = between(lanes.get(request.node) ?? [], request.t, response?.t ?? t);
+  const hasDied = phases.some(({ look }) => look === 'down');
+  if (response && !hasDied) return { request, response, mayBeRefused: !world.isComplete };
+  if (world.isComplete) return { request, isOrphaned: hasDied };
+
+  // A real server that dies takes its unread events with it.
+  const gaps = between(lanes.get(request.node) ?? [], request.t - 1, t).filter(({ hasGap }) => hasGap);
+  return { request, isUnrecorded: hasDied || mayBeMerged || gaps.length > 0 };
 }

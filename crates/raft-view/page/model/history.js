@@ -13,9 +13,14 @@ import { countUntil } from '#model/sorted';
 import { idsOf, lookOf, World } from '#model/world';
 import { Narrator } from '#text/narrator';
 
-/** @typedef {{t: number, look: Look, term: number, isInterrupted: boolean}} Phase a server's state from a time on */
+/**
+ * A server's state from a time on. It is interrupted by a gap in its events, or by a pause.
+ * @typedef {{t: number, look: Look, term: number, hasGap: boolean, isInterrupted: boolean}} Phase
+ */
 /** @typedef {{t: number, node: number, run: Run, committed?: number}} Proposal a leader's entries and their commit */
 
+/** The request of a response is looked for among so many of the latest requests and responses. */
+export const RECENT_CLIENTS = 200;
 /** So many events are applied, at most, to get the world at some time. */
 const CHECKPOINT_EVERY = 256;
 /** The first requests to all servers are answered within this time. */
@@ -109,7 +114,7 @@ export class History {
     this.#followMessages(event);
     this.#followProposals(event, before, server);
     this.#followLane(event.t, server);
-    if (event.type === 'gone') this.#followLane(event.t, this.world.server(event.peer));
+    if (event.type === 'gone' || event.type === 'receive') this.#followLane(event.t, this.world.server(event.peer));
 
     const prelude = this.#narrator.foretell(event, before, (t) => this.worldAt(t));
     if (prelude) this.film.mark(prelude.t);
@@ -118,10 +123,18 @@ export class History {
     if (moment) this.film.mark(moment.t);
     for (const { t } of this.#narrator.tellFates(event, this.world)) this.film.mark(t);
     // Without a leader, a client retries many times a second.
-    const isFutile = event.type === 'request' ? server.leader === undefined : 'error' in event;
+    const isFutile = event.type === 'request' ? server.leader === undefined : this.#isFutileResponse(event);
     if (!moment && (isFutile || !NOTABLE.has(event.type))) return;
     this.#highlight(event);
     if (event.type === 'request' || event.type === 'response') this.clients.push(event);
+  }
+
+  /** The error of a write that is shown is not futile: without it, its client would seem to wait forever. @param {Event} event */
+  #isFutileResponse(event) {
+    if (event.type !== 'response' || event.error === undefined) return false;
+    const isItsWrite = (/** @type {EventOf<'request' | 'response'>} */ one) =>
+      one.type === 'request' && one.kind === 'write' && one.node === event.node && one.id === event.id;
+    return !this.clients.slice(-RECENT_CLIENTS).some(isItsWrite);
   }
 
   /** @param {Event} event */
@@ -181,9 +194,11 @@ export class History {
   #followLane(t, server) {
     const lane = this.lanes.get(server.id) ?? [];
     const [last, look, { term }] = [lane.at(-1), lookOf(server), server];
-    const isInterrupted = look !== 'down' && (server.gap !== undefined || server.process === 'paused');
-    if (last?.look === look && last.term === term && last.isInterrupted === isInterrupted) return;
-    lane.push({ t, look, term, isInterrupted });
+    const hasGap = server.gap !== undefined;
+    const isInterrupted = look !== 'down' && (hasGap || server.process === 'paused');
+    const isSame = last?.look === look && last.term === term;
+    if (isSame && last.hasGap === hasGap && last.isInterrupted === isInterrupted) return;
+    lane.push({ t, look, term, hasGap, isInterrupted });
     this.lanes.set(server.id, lane);
   }
 }

@@ -12,7 +12,7 @@ import { between, countUntil } from '#model/sorted';
 import { isDown, lookOf } from '#model/world';
 
 /** @typedef {{message: Message, progress: number, loss?: string}} Flight past a progress of 1, it shows its loss */
-/** @typedef {{event: EventOf<'request' | 'response'>, progress: number}} Errand */
+/** @typedef {{event: EventOf<'request' | 'response'>, progress: number, mayBeRefused: boolean}} Errand */
 /** @typedef {{flights: Flight[], errands: Errand[], timers: Map<number, number>}} Motion */
 
 /** How long in the film something moves whose duration is not recorded. */
@@ -58,7 +58,8 @@ export function motionAt({ history, timing }, world, t, isPlaying) {
   });
 
   const clients = between(history.clients, film.timeAt(x - UNTIMED), t).slice(-world.servers.size);
-  const errands = clients.map((event) => ({ event, progress: (x - film.at(event.t)) / UNTIMED }));
+  const mayBeRefused = !world.isComplete;
+  const errands = clients.map((event) => ({ event, progress: (x - film.at(event.t)) / UNTIMED, mayBeRefused }));
 
   const isRushing = isPlaying && to.t - from.t > 2 * timing.max;
   const timers = new Map();

@@ -19,6 +19,7 @@ import { initialProgress, progressAfter } from '#model/progress';
  * @property {Role} role
  * @property {string} [reason] of its last role change
  * @property {{t: number}} [candidacy] when it last ceased to be a follower
+ * @property {number} [electedAt] when it won the term that it leads
  * @property {number} term
  * @property {number} [vote]
  * @property {number} [leader]
@@ -156,6 +157,11 @@ export class World {
     return index <= (this.committed.get(term) ?? 0);
   }
 
+  /** Whether a server may have done more than its events show. Those before a kill or a pause are not read in time. @param {Server} server */
+  lacksEventsOf({ gap, process }) {
+    return !this.isComplete && (gap !== undefined || process !== 'running');
+  }
+
   /** Returns the voters that a server can exchange messages with, itself included. @param {Server} server */
   reachedBy({ id, members }) {
     const isLinked = (/** @type {number} */ peer) => !this.isCut(id, peer) && !this.isCut(peer, id);
@@ -196,11 +202,17 @@ export class World {
     if (event.type === 'gone' && this.server(event.peer).process !== 'killed') {
       this.#change(event.peer, { process: 'exited' });
     }
+    if (event.type === 'receive') this.#noteSender(this.server(event.peer));
     const changes = changesBy(event, server);
     if (changes) this.#change(server.id, changes);
     // A follower reports a snapshot's commit index while it still has the entries that the snapshot discards.
     if (event.type === 'commit' && event.index <= Math.max(...this.committed.values())) return;
     if (changes?.log || changes?.commit) this.#noteCommits(this.server(server.id));
+  }
+
+  /** A server whose events the page does not get shows its restart only by its messages. @param {Server} sender */
+  #noteSender({ id, process, gap }) {
+    if (process === 'exited' && gap === 'missed') this.#change(id, { process: 'running' });
   }
 
   /** @param {Server} server */
@@ -309,7 +321,13 @@ function changesByState(event, server) {
   const state = { ...recorded, gap: undefined, followers: new Map() };
   const isRestarted = incarnation !== server.incarnation;
   if (!isRestarted && term === server.term && role === server.role) return state;
-  const unknown = { reason: undefined, candidacy: undefined, timer: undefined, pendingWrite: undefined };
+  const unknown = {
+    reason: undefined,
+    candidacy: undefined,
+    electedAt: undefined,
+    timer: undefined,
+    pendingWrite: undefined,
+  };
   return { ...state, ...unknown, grants: [server.id], process: isRestarted ? 'running' : server.process };
 }
 
@@ -321,6 +339,7 @@ function changesByRole({ t, from, role, term, reason }, server) {
     reason,
     vote: term === server.term ? server.vote : undefined,
     candidacy: from === 'follower' && role !== 'follower' ? { t } : server.candidacy,
+    electedAt: role === 'leader' ? t : undefined,
     grants: role === 'leader' ? server.grants : [server.id],
     followers: role === 'leader' ? initialProgress(server, idsOf(server.members)) : new Map(),
     timer: role === 'leader' ? undefined : server.timer,

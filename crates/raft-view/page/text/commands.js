@@ -58,6 +58,12 @@ const TAG_CHARACTERS = 11;
 /** Whether a server has proposed a command by itself. @type {(command?: Command) => boolean} */
 export const isInternal = (command) => INTERNAL.includes(command?.operation ?? '');
 
+/**
+ * Whether the store may refuse a command, or find it to be a retry. Redis commands are executed before they are logged.
+ * @type {(command: Command) => boolean}
+ */
+export const mayBeRefused = ({ operation }) => DEEDS.has(operation) && !operation.startsWith('redis');
+
 /** Splits `redis/0/name`. @param {string} key */
 function redisKey(key) {
   const [, database, ...name] = key.split('/');
@@ -85,7 +91,9 @@ export function deed(command) {
   if (operation === 'redis-flush') return html`empty ${redisSubjects(command)}`;
   if (operation === 'set') return html`set ${quoted(key)}${value !== undefined && html` to ${quoted(value)}`}`;
   if (operation === 'del-prefix') return html`delete the keys that begin with ${quoted(key)}`;
-  return html`${operation === 'del' ? 'delete' : operation === 'incr' ? 'increment' : 'change'} ${quoted(key)}`;
+  // Of a range, only the start is recorded.
+  if (operation === 'del') return html`delete ${quoted(key)}, or a range of keys that starts there`;
+  return html`${operation === 'incr' ? 'increment' : 'change'} ${quoted(key)}`;
 }
 
 /** Returns what an entry is for. @param {Command} command @returns {Markup} */

@@ -1,19 +1,19 @@
 // What the note says about the thing that was clicked, or about the key that is followed.
 
 /** @import {Followed, Value} from '#model/following' */
-/** @import {Body} from '#model/format' */
+/** @import {Body, Position} from '#model/format' */
 /** @import {History} from '#model/history' */
 /** @import {Message} from '#model/messages' */
 /** @import {Server, World} from '#model/world' */
 /** @import {Sentence} from '#text/narrator' */
 import { valueOn } from '#model/following';
 import { direction, isGrant, SECOND } from '#model/format';
-import { isIdle, lastIndex, runAt } from '#model/log';
+import { isIdle, lastIndex, runAt, termAt } from '#model/log';
 import { isOnItsWay, lossOf } from '#model/messages';
 import { between } from '#model/sorted';
 import { isDown, lookOf, votersOf } from '#model/world';
 import { codeOf } from '#text/code';
-import { IDLE_PURPOSE, purposeOf } from '#text/commands';
+import { IDLE_PURPOSE, mayBeRefused, purposeOf } from '#text/commands';
 import { html, listed, spaced } from '#text/markup';
 import { chip, configuration, duration, entries, quoted, tile } from '#text/words';
 
@@ -28,6 +28,8 @@ const ADDITIONS = new Map([
   ['TimeoutNow', 'Leadership transfer is an addition to the paper’s Raft.'],
   ['SnapshotRequest', 'This message is raftd’s own addition.'],
 ]);
+
+const RESULT_IS_UNKNOWN = `The log does not show the result: a retry or a refused request changes nothing.`;
 
 /** Names a message for `explain`. @type {(message: Message) => string} */
 export const pickOf = ({ t, from, to, body }) => `message:${from}:${to}:${t}:${body.kind}`;
@@ -58,7 +60,7 @@ export function explain(pick, context) {
 }
 
 /** @param {Server} server @param {Context} context @returns {Sentence} */
-function explainServer(server, { history, t }) {
+function explainServer(server, { history, world, t }) {
   const { id, role, term, vote, timer, members, commit, applied, reason } = server;
   if (isDown(server)) {
     return {
@@ -74,11 +76,12 @@ function explainServer(server, { history, t }) {
   if (role === 'leader') rule = 'It steps down if it learns of a later term, or loses contact with a majority.';
   if (isLearner) rule = 'It gets the log, but has no vote.';
   if (server.process === 'paused') rule = 'Its process is paused: it sends nothing, and notices nothing.';
+  const caveat = world.lacksEventsOf(server) && 'It may have got further than its recorded events show.';
   return {
     section: isLearner ? '§ 4.2.1' : '§ 3.4',
     text: html`${chip(server)} is a ${isLearner ? 'learner' : role} in term
       ${term}${vote !== undefined && `, and voted for n${vote}`}. Its log ends at index ${lastIndex(server)}, committed
-      up to ${commit} and applied up to ${applied}. ${rule}`,
+      up to ${commit} and applied up to ${applied}. ${rule} ${caveat}`,
     logged: reason && `its last role change: “${reason}”`,
   };
 }
@@ -114,15 +117,40 @@ function explainEntry(server, first, index, { world }) {
   if (!run) return undefined;
   const holders = world.shown().filter((one) => runAt(one, index)?.term === run.term);
   const isCommitted = world.isCommitted({ index, term: run.term });
-  let fate = 'Not committed: another leader may replace it.';
-  const though = index > server.commit ? `, though n${server.id} does not know yet` : '';
-  if (isCommitted) fate = `Committed${though}: every later leader has it.`;
+  const place = holders.some((one) => lookOf(one) === 'unknown') ? 'Last seen in' : 'In';
   const content = contentOf(server, first, index, world);
+  const command = first === index ? world.commandAt(server, index) : undefined;
+  const caveat = !world.isComplete && command && mayBeRefused(command) && RESULT_IS_UNKNOWN;
   return {
     section: isCommitted ? '§ 3.6.1' : '§ 3.5',
     text: html`${first < index ? `Entries from ${first} up to` : 'Entry'} ${tile({ index, term: run.term }, world)} of
-      term ${run.term}${content ? html`: ${content}` : '.'} In the log of ${listed(holders.map(chip))}. ${fate}`,
+      term ${run.term}${content ? html`: ${content}` : '.'} ${place} the log of ${listed(holders.map(chip))}.
+      ${fateOf({ index, term: run.term }, server, world)} ${caveat}`,
   };
+}
+
+/** Says whether an entry of a server is committed. @param {Position} entry @param {Server} server @param {World} world */
+function fateOf(entry, server, world) {
+  if (world.isCommitted(entry)) {
+    const isUnaware = entry.index > server.commit && !world.lacksEventsOf(server);
+    return html`Committed${isUnaware && `, though n${server.id} does not know yet`}: every later leader has it.`;
+  }
+  return mayBeCommittedUnseen(entry, world)
+    ? html`The page cannot tell whether it is committed, because events are missing.`
+    : html`Not committed: another leader may replace it.`;
+}
+
+/** @param {Position} entry that no server has been seen to commit @param {World} world */
+function mayBeCommittedUnseen({ index, term }, world) {
+  if (world.isComplete) return false;
+
+  // What is committed at its index is another entry, unless a snapshot hides that.
+  const beyond = world.shown().filter(({ commit }) => commit >= index);
+  if (beyond.length > 0) return beyond.every((one) => termAt(one, index) === undefined);
+
+  const mayHaveLed = (/** @type {Server} */ one) =>
+    lookOf(one) === 'unknown' || (one.role === 'leader' && one.term >= term);
+  return world.shown().some((one) => world.lacksEventsOf(one) && mayHaveLed(one));
 }
 
 /** @param {Server} server @param {number} first @param {number} index @param {World} world */

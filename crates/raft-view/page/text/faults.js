@@ -118,13 +118,16 @@ export function tellLoss({ peer, message, sent }, { me, world }) {
 }
 
 /** @param {EventOf<'state'>} event @param {Scene} scene @returns {Sentence | undefined} */
-export function tellRestart({ node, incarnation, role, term }, { me, before }) {
+export function tellRestart({ node, incarnation, role, term, leader }, { me, before, world }) {
   if (before.incarnation === incarnation || (before.incarnation === undefined && before.process === 'running')) {
     return undefined;
   }
+  // A server keeps the events of its start only for a few seconds.
+  const isSeenLate = !world.isComplete && leader !== undefined;
+  const start = !isSeenLate && 'Its log was on disk; who leads, it has to learn again.';
   return {
     section: '§ 3.8',
-    text: html`${me} is back, as a ${role} in term ${term}. Its log was on disk; who leads, it has to learn again.`,
+    text: html`${me} is back, as a ${role} in term ${term}. ${start}`,
     mark: `n${node} restarts`,
   };
 }

@@ -96,7 +96,9 @@ export class Requests {
     if (error === undefined) {
       // A follower that has forwarded a write may respond before it has applied it.
       const cause = server.role === 'leader' ? 'has applied the entry to its data' : 'has heard from the leader';
-      const text = html`${me} ${cause}. Only now does it report success to the client, after ${took}.`;
+      // The store may have refused the write, and no event says so.
+      const reply = world.isComplete ? 'report success' : 'report the result';
+      const text = html`${me} ${cause}. Only now does it ${reply} to the client, after ${took}.`;
       return { section: '§ 3.5', text };
     }
     const others = world.reachedBy(server).filter((id) => id !== node).length;

@@ -13,7 +13,7 @@ const BUSY = 10;
 const RATE_SECONDS = 2;
 
 /** @param {Recording} recording @param {number} t @returns {Sentence} */
-export function summary({ history, timing }, t) {
+export function summary({ history, timing, headers }, t) {
   const world = history.worldAt(t);
   const leader = world.leader();
   if (world.servers.size === 0) return { text: html`No server has reported its state yet.` };
@@ -27,7 +27,9 @@ export function summary({ history, timing }, t) {
   const unseen = voters.map((id) => world.server(id)).filter((one) => lookOf(one) === 'unknown');
   if (unseen.length > 0) return { text: html`${leads}. There are no events from ${listed(unseen.map(chip))}.` };
   const earlier = history.worldAt(t - RATE_SECONDS * SECOND).server(leader.id);
-  const rate = earlier.role === 'leader' ? (leader.commit - earlier.commit) / RATE_SECONDS : 0;
+  // The commits of a longer time, whose events are missing, would count as those of the last seconds.
+  const wasLeading = lookOf(earlier) === 'leader' && earlier.process === 'running';
+  const rate = wasLeading ? (leader.commit - earlier.commit) / RATE_SECONDS : 0;
   if (rate >= BUSY) {
     const text = html`${leads}, and commits about ${roughly(rate)} entries a second. Each is on the disks of a majority
       before its client gets a response.`;
@@ -35,7 +37,11 @@ export function summary({ history, timing }, t) {
   }
   if (voters.every((id) => id === leader.id))
     return { section: '§ 3.4', text: html`${leads}. As the only voter, it is a majority by itself.` };
-  const text = html`${leads}. Its heartbeats, one every ${duration(timing.heartbeat)}, keep the others from starting
+
+  // Each server has its own settings.
+  const heartbeatMs = headers.get(leader.id)?.heartbeat_ms;
+  const interval = heartbeatMs === undefined ? timing.heartbeat : heartbeatMs * MILLISECOND;
+  const text = html`${leads}. Its heartbeats, one every ${duration(interval)}, keep the others from starting
     an election.`;
   return { section: '§ 3.4', text };
 }
@@ -72,6 +78,11 @@ function troubleOf(leader, world, timeout) {
   const voters = votersOf(leader.members);
   const reached = world.reachedBy(leader);
   const absent = voters.filter((id) => !reached.includes(id));
+  const unseen = reached.filter((id) => lookOf(world.server(id)) === 'unknown');
+  if (absent.length > 0 && unseen.length > 0) {
+    const text = html` without ${chips(absent, world)}. There are no events from ${chips(unseen, world)}.`;
+    return { text };
+  }
   if (absent.length > 0) {
     const text = html` without ${chips(absent, world)}. ${reached.length} of ${voters.length} servers are a majority, so
       writes continue.`;
