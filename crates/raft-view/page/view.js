@@ -183,9 +183,9 @@ export class View {
     const { player, recording } = this;
     const moment = player.mode === 'live' ? undefined : player.moment;
     const { text, section, logged, code } = this.caption ?? moment ?? summary(recording, player.t);
-    const candidacy = player.mode === 'live' && !this.caption ? world.leader()?.candidacy : undefined;
+    const electedAt = player.mode === 'live' && !this.caption ? world.leader()?.electedAt : undefined;
     const replay = html`<button type="button" class="link" data-election>Replay</button>`;
-    const election = candidacy && html`elected at ${clock(recording, candidacy.t, 1)} ${replay}`;
+    const election = electedAt !== undefined && html`elected at ${clock(recording, electedAt, 1)} ${replay}`;
     // Otherwise a leader could seem to commit what no follower has.
     const sampled = world.shown().some(({ gap }) => gap === 'load') && 'the logs are samples from different moments';
     const details = [logged, election].filter(Boolean).map((detail) => html`<span class="detail">${detail}</span>`);

@@ -28,9 +28,15 @@ export function clientBox(layout) {
   return { left: x - REACH.x, right: x + REACH.x, top: y - REACH.y, bottom: y + REACH.y };
 }
 
-/** @param {Errand['event']} event */
-function tagOf(event) {
-  const outcome = event.type === 'response' && (event.error ? 'error' : 'ok');
+/** @param {{error?: string} | undefined} response @param {boolean} [mayBeRefused] */
+function outcomeOf(response, mayBeRefused) {
+  if (response?.error) return 'error';
+  return mayBeRefused ? 'reply' : 'ok';
+}
+
+/** @param {Errand} errand */
+function tagOf({ event, mayBeRefused }) {
+  const outcome = event.type === 'response' && outcomeOf(event, mayBeRefused);
   const kind = event.type === 'request' && event.kind;
   if (event.count > 1) return square('', `${kind || outcome} ×${event.count}`);
   const command = event.type === 'request' && event.command;
@@ -41,15 +47,16 @@ function tagOf(event) {
 function stateOf(call, isAnswered) {
   if (!call) return 'ready';
   if (call.isOrphaned) return 'no answer';
+  if (call.isUnrecorded) return 'unknown';
   if (!isAnswered) return 'waiting';
-  return call.response?.error ? 'got error' : 'got ok';
+  return `got ${outcomeOf(call.response, call.mayBeRefused)}`;
 }
 
 /** An answer stays in sight for long, so it names its request. @param {ShownCall} call */
-function answerOf({ request, response, found }) {
+function answerOf({ request, response, found, mayBeRefused }) {
   if (found) return `read ${shortened(found, 2)}`;
   const value = request.command?.value;
-  return value && `${shortened(value, 2)}: ${response?.error ? 'error' : 'ok'}`;
+  return value && `${shortened(value, 2)}: ${outcomeOf(response, mayBeRefused)}`;
 }
 
 /**
@@ -76,7 +83,7 @@ export function drawClient(call, errand, layout) {
   const share = errand && (errand.event.type === 'request' ? errand.progress : 1 - errand.progress);
   const [end, tag] = [at(far), at(near + (far - 10 - near) * (share ?? 0))];
   return html`<g class="client"><path class="call ${(isAnswered || call?.isOrphaned) && 'over'}" d="M${from.x} ${from.y}L${end.x} ${end.y}"/>
-    ${box}${errand && html`<g transform="translate(${tag.x} ${tag.y})">${tagOf(errand.event).markup}</g>`}</g>`;
+    ${box}${errand && html`<g transform="translate(${tag.x} ${tag.y})">${tagOf(errand).markup}</g>`}</g>`;
 }
 
 /**
@@ -84,10 +91,11 @@ export function drawClient(call, errand, layout) {
  * @param {Errand} errand
  * @param {Layout} layout
  */
-export function drawErrand({ event, progress }, { places, radius, width }) {
+export function drawErrand(errand, { places, radius, width }) {
+  const { event, progress } = errand;
   const place = places.get(event.node);
   if (!place) return undefined;
-  const { markup, reach } = tagOf(event);
+  const { markup, reach } = tagOf(errand);
   const side = place.x < width / 2 - 1 ? -1 : 1;
   const way = radius + TIMER_GAP + reach + 2 + 24 * (event.type === 'request' ? 1 - progress : progress);
   const x = clamp(place.x + side * way, reach, width - reach);
