@@ -165,6 +165,7 @@ describe('the page', NEEDS_BROWSER, () => {
       .waitFor();
     const [, found] = await reader.sees('#explanation', /finds (\w+) on n1, n2 and n3\./);
     assert.equal(found, 'ana');
+    assert.doesNotMatch(await reader.text('#client'), /ok/);
 
     await cluster.raftctl(['del', '--prefix', 'own']);
     await reader.sees('#explanation', /finds nothing on n1, n2 and n3\./);

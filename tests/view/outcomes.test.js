@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { post } from '../../crates/raft-view/page/live/nodes.js';
 import { callAt } from '../../crates/raft-view/page/model/following.js';
 import { explain } from '../../crates/raft-view/page/text/explanations.js';
-import { applied, entry, fault, gap, historyOf, plain, playgroundOf, state } from './support/events.js';
+import { applied, entry, fault, gap, historyOf, plain, playgroundOf, receive, state } from './support/events.js';
 
 const request = (t, id, key = 'x') => {
   const command = { operation: 'set', key, value: '1' };
@@ -77,6 +77,37 @@ test('a committed request is not said to have taken effect, nor a deletion to co
   assert.match(explained(historyOf(...events), 2), /delete a, or a range of keys that starts there/);
   assert.doesNotMatch(explained(historyOf(...events), 3), /a retry/);
   assert.doesNotMatch(explained(playgroundOf(...events), 1), /a retry/);
+});
+
+const read = (t, id, node = 1) => ({ t, node, type: 'request', id, kind: 'read', count: 1 });
+
+test('a local read is not told, and does not displace the write that is being told', () => {
+  const history = historyOf(
+    request(10, 7),
+    read(12, 8),
+    response(13, 8),
+    response(20, 7),
+    read(30, 9),
+    response(31, 9),
+  );
+  assert.deepEqual(history.moments.map(plain), historyOf(request(10, 7), response(20, 7)).moments.map(plain));
+  assert.equal(clientIn(history), 'got reply');
+});
+
+test('a read that another server confirms is told, though not as certainly linearizable', () => {
+  for (const [node, peer, kind] of [
+    [1, 2, 'HeartbeatReply'],
+    [2, 1, 'ReadIndexReply'],
+  ]) {
+    const events = [read(10, 8, node), receive(15, node, peer, { kind, term: 1 }), response(20, 8, { node })];
+    const [asked, answered] = historyOf(...events).moments.map(plain);
+    assert.match(asked, /to read\. .* Only a local read can do without that\.$/);
+    assert.match(answered, /A linearizable read sees everything/);
+  }
+});
+
+test('in the playground, a read is linearizable even if it needs no message', () => {
+  assert.match(plain(playgroundOf(read(10, 8), response(11, 8)).moments[1]), /has applied everything/);
 });
 
 test('after an error of a proxy, a write may have been applied', async (t) => {

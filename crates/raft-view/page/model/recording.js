@@ -15,6 +15,38 @@ const NEAR = 100 * MILLISECOND;
 /** @type {(a: Event, b: Event) => number} */
 const byTime = (a, b) => a.t - b.t;
 
+/** A server that answers a linearizable read has first received one of these. */
+const CONFIRMATIONS = new Set(['ReadIndexReply', 'HeartbeatReply', 'AppendEntriesReply']);
+
+/**
+ * Leaves out the reads that a server has answered without asking another, such as those with which the page follows a
+ * key. They are recorded like linearizable reads, but Raft has no part in them.
+ * @param {Event[]} events those of each server in order
+ */
+function withoutLocalReads(events) {
+  /** The reads of each server since its last confirmation. @type {Map<number, EventOf<'request'>[]>} */
+  const unconfirmed = new Map();
+  /** @type {Set<Event>} */
+  const local = new Set();
+  for (const event of events) {
+    const reads = unconfirmed.get(event.node) ?? [];
+    if (event.type === 'request' && event.kind === 'read') unconfirmed.set(event.node, [...reads, event]);
+
+    const isConfirmation = event.type === 'receive' && CONFIRMATIONS.has(event.message.kind);
+    if (isConfirmation || event.type === 'gap' || event.type === 'state') unconfirmed.delete(event.node);
+
+    if (event.type !== 'response' || event.error !== undefined) continue;
+    const request = reads.find(({ id, count }) => id === event.id && count === event.count);
+    if (!request) continue;
+    local.add(request).add(event);
+    unconfirmed.set(
+      event.node,
+      reads.filter((read) => read !== request),
+    );
+  }
+  return events.filter((event) => !local.has(event));
+}
+
 export class Recording {
   /** Its times count from `origin`, which leaves a number room for fractions of a microsecond. */
   history = new History(0);
@@ -41,7 +73,7 @@ export class Recording {
 
   /** Forgets everything, to record another cluster. @param {Narration} [narration] */
   clear(narration) {
-    this.history = new History(0);
+    this.history = new History(0, narration);
     this.origin = undefined;
     this.headers.clear();
     this.#clocks = new Clocks();
@@ -70,7 +102,8 @@ export class Recording {
 
   /** Adds events, which the history gets with `release`. @param {Event[]} events those of each server in order */
   add(events) {
-    for (const event of events.toSorted(byTime)) {
+    const relevant = this.history.world.isComplete ? events : withoutLocalReads(events);
+    for (const event of relevant.toSorted(byTime)) {
       this.origin ??= event.t;
       this.#clocks.observe(event);
       if (event.type === 'header') this.headers.set(event.node, event);

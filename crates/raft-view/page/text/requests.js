@@ -68,8 +68,10 @@ export class Requests {
     if (!['write', 'read'].includes(kind) || isInternal(command) || !this.#admits(kind, t)) return undefined;
     [this.#request, this.#awaitsEntry] = [event, kind === 'write'];
     const asks = html`A client asks ${me} to ${kind === 'read' ? 'read' : deed(command)}.`;
+    // No event says which consistency a read asks for.
+    const unless = kind === 'read' && !world.isComplete && ' Only a local read can do without that.';
     if (server.leader === undefined) {
-      const text = html`${asks} That needs a leader, and ${me} knows none.`;
+      const text = html`${asks} That needs a leader, and ${me} knows none.${unless}`;
       return { section: '§ 6.2', text, once: `no leader for ${node} ${text.source}` };
     }
     const leader = server.leader === node ? undefined : chip(world.server(server.leader));
@@ -77,7 +79,7 @@ export class Requests {
       const how = leader
         ? html`Its own state may be stale, so it asks ${leader} how far the log is committed.`
         : html`It must first be sure that it still leads, by a round of heartbeats or by a lease.`;
-      return { section: '§ 6.4', text: html`${asks} ${how}` };
+      return { section: '§ 6.4', text: html`${asks} ${how}${unless}` };
     }
     if (!leader) return { section: '§ 3.5', text: asks };
     return { section: '§ 6.2', text: html`${asks} Only the leader may append, so it forwards that to ${leader}.` };
@@ -88,6 +90,11 @@ export class Requests {
     const request = this.#request;
     if (request?.node !== node || request.id !== id || t - request.t > MAX_DURATION) return undefined;
     const [{ kind }, took] = [request, duration(t - request.t)];
+    if (error === undefined && kind === 'read' && !world.isComplete) {
+      const text = html`${me} responds after ${took}, and has needed no log entry. A linearizable read sees everything that
+        was committed when it began.`;
+      return { section: '§ 6.4', text };
+    }
     if (error === undefined && kind === 'read') {
       const text = html`${me} has applied everything that was committed when the read began, and responds. That took
         ${took}, and no log entry.`;
