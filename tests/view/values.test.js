@@ -54,8 +54,13 @@ test('the page cannot tell the value on a server whose events are missing', () =
   }
 });
 
-test('a paused server answers no read, and keeps its value only if it had nothing left to apply', () => {
-  const idle = historyOf(...applied(1, SET), fault(3, 3, 'pause'), append(4, 1, run(2, 1)));
+test('a paused server answers no read, and keeps its value only if no change was on its way', () => {
+  const idle = historyOf(
+    ...applied(1, SET),
+    append(2, 1, entry(2, 'no-op')),
+    fault(3, 3, 'pause'),
+    append(4, 1, run(3, 1)),
+  );
   assert.equal(valuesIn(idle)[2], 'A');
   const expected = 'A local read of x finds A on n1 and n2. A read gets no answer from n3.';
   assert.equal(plain(explainKey(FOLLOWED, idle.world)), expected);
@@ -63,6 +68,10 @@ test('a paused server answers no read, and keeps its value only if it had nothin
   const busy = [...applied(1, SET), append(2, 1, run(2, 1)), fault(3, 3, 'pause')];
   assert.equal(valuesIn(historyOf(...busy))[2], undefined);
   assert.equal(valuesIn(playgroundOf(...busy))[2], 'A');
+
+  const compacted = state(2, 1, { base: { index: 5, term: 1 }, log: [], commit: 5, applied: 5 });
+  for (const event of [gap(2, 1, 'missed'), gap(2, 1, 'load'), compacted])
+    assert.equal(valuesIn(historyOf(...applied(1, SET), event, fault(3, 3, 'pause')))[2], undefined);
 });
 
 /** A page that follows x, and polls n1 of three servers. */

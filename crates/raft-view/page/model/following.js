@@ -27,7 +27,17 @@ import { between, countUntil } from '#model/sorted';
  */
 
 /** These operations never change a key. */
-const HARMLESS = new Set(['no-op', 'configuration', 'compact', 'quota', 'users', 'roster', 'grant', 'keep-alive']);
+const HARMLESS = new Set([
+  'no-op',
+  'configuration',
+  'compact',
+  'quota',
+  'users',
+  'roster',
+  'grant',
+  'keep-alive',
+  'redis-begin',
+]);
 /** These change no other key than the one that is recorded. A `del` may be the start of a range. */
 const OF_ONE_KEY = new Set(['set', 'cas', 'incr']);
 
@@ -58,11 +68,11 @@ export function lastChangeOf(key, server, world) {
   return index;
 }
 
-/** Whether the events show how far a server has applied its log. @param {Server} server @param {World} world */
-function isAppliedKnown({ incarnation, gap, process, applied, longestLogAtPause = 0 }, world) {
-  if (incarnation === undefined || gap) return false;
+/** Whether a key may have changed on a server since its last event. @param {string} key @param {Server} server @param {World} world */
+function mayHaveChangedUnseen(key, { gap, process, unappliedAtPause }, world) {
+  if (process !== 'paused' || world.isComplete) return gap !== undefined;
   // The last events before a pause can be read only after it.
-  return world.isComplete || process !== 'paused' || applied >= longestLogAtPause;
+  return unappliedAtPause?.some(({ command }) => mayChange(command, key)) ?? true;
 }
 
 /**
@@ -73,7 +83,7 @@ function isAppliedKnown({ incarnation, gap, process, applied, longestLogAtPause 
  * @returns {Value | undefined}
  */
 export function valueOn({ key, readings }, server, world) {
-  if (!isAppliedKnown(server, world)) return undefined;
+  if (server.incarnation === undefined || mayHaveChangedUnseen(key, server, world)) return undefined;
 
   // All servers have the same data at the same index, so it does not matter which of them was read.
   const changed = lastChangeOf(key, server, world);

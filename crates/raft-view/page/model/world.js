@@ -3,7 +3,7 @@
 /** @import {Event, EventOf, Members, Position, Role, Run} from '#model/format' */
 /** @import {Followers} from '#model/progress' */
 import { direction, isGrant } from '#model/format';
-import { appended, compacted, endOf, lastIndex, runAt } from '#model/log';
+import { appended, compacted, endOf, runAt } from '#model/log';
 import { initialProgress, progressAfter } from '#model/progress';
 
 /**
@@ -13,7 +13,7 @@ import { initialProgress, progressAfter } from '#model/progress';
  * @property {number} [incarnation] absent until its first state
  * @property {'running' | 'paused' | 'killed' | 'exited'} process `exited` is only what a peer has concluded
  * @property {number} [pausedAt]
- * @property {number} [longestLogAtPause] the last index in any server's log when it was paused
+ * @property {Run[]} [unappliedAtPause] what it may have applied between its last event and its pause, if that is known
  * @property {number} [resumedAt]
  * @property {string} [gap] why its events are missing at present
  * @property {Role} role
@@ -232,14 +232,22 @@ export class World {
     // It stays down until its first event.
     if (fault === 'restart' && isDown(server)) this.#change(node, { process: 'exited' });
     if (fault === 'pause') {
-      const longestLogAtPause = Math.max(0, ...[...this.servers.values()].map(lastIndex));
-      this.#change(node, { process: 'paused', pausedAt: t, longestLogAtPause });
+      this.#change(node, { process: 'paused', pausedAt: t, unappliedAtPause: this.#unappliedBy(server) });
     }
     if (fault === 'resume' && server.process === 'paused') this.#change(node, { process: 'running', resumedAt: t });
     if (fault === 'cut') this.cuts.add(link);
     if (fault === 'heal') this.cuts.delete(link);
     if (fault === 'heal' || fault === 'delay') this.delays.delete(link);
     if (fault === 'delay' && ms) this.delays.set(link, ms);
+  }
+
+  /** Returns the leader's entries that a server has not applied, unless some are not recorded. @param {Server} server */
+  #unappliedBy({ applied }) {
+    const leader = this.leader();
+    if (!leader || leader.gap) return undefined;
+
+    const firstRecorded = leader.log[0]?.index ?? leader.base.index + 1;
+    return firstRecorded <= applied + 1 ? compacted(leader.log, applied) : undefined;
   }
 
   /** @param {number} id @param {Partial<Server>} changes */
