@@ -63,6 +63,12 @@ test('an entry is not called uncommitted if its commit may be among the missing 
   assert.match(explained(playgroundOf(...REPLICATED, fault(3, 1, 'kill')), 'entry:2:2:2'), /Not committed/);
 });
 
+test('an entry that a snapshot replaces is called uncommitted only in the playground', () => {
+  const installed = { t: 3, node: 2, type: 'snapshot', base: { index: 9, term: 2 }, installed: true };
+  assert.match(plain(playgroundOf(...REPLICATED, installed).moments.at(-1)), /was never committed/);
+  assert.match(plain(historyOf(...REPLICATED, installed).moments.at(-1)), /in place of its log up to 9\.$/);
+});
+
 test('the log of a server without events is not described as its present log', () => {
   const committed = [...REPLICATED, { t: 3, node: 1, type: 'commit', index: 2 }];
   assert.match(explained(historyOf(...committed), 'entry:2:2:2'), /In the log of n1 and n2\. Committed, though n2/);

@@ -101,7 +101,9 @@ export function tellLogMessage({ node, peer, message }, scene) {
 /** @param {EventOf<'snapshot'>} event @param {Scene} scene @returns {Sentence | undefined} */
 export function tellSnapshot({ node, base, installed }, { me, before, world }) {
   const last = tile(base, world);
-  const stray = installed && before.log.find((run) => run.index <= base.index && !world.isCommitted(run));
+  // Where events can be missing, so can those of an entry's commit.
+  const stray =
+    installed && world.isComplete && before.log.find((run) => run.index <= base.index && !world.isCommitted(run));
   if (stray) {
     const text = html`${me} installs the snapshot in place of its log up to ${last}. That discards ${struckTile(stray)}, which
       was never committed.`;
