@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { post } from '../../crates/raft-view/page/live/nodes.js';
 import { callAt } from '../../crates/raft-view/page/model/following.js';
 import { explain } from '../../crates/raft-view/page/text/explanations.js';
-import { applied, entry, fault, gap, historyOf, plain, playgroundOf, receive, state } from './support/events.js';
+import { applied, entry, fault, gap, historyOf, plain, playgroundOf, receive, send, state } from './support/events.js';
 
 const request = (t, id, key = 'x') => {
   const command = { operation: 'set', key, value: '1' };
@@ -96,11 +96,18 @@ test('a local read is not told, and does not displace the write that is being to
 
 test('a read that another server confirms is told, though not as certainly linearizable', () => {
   for (const [node, peer, kind] of [
-    [1, 2, 'HeartbeatReply'],
-    [2, 1, 'ReadIndexReply'],
+    [1, 2, 'Heartbeat'],
+    [2, 1, 'ReadIndex'],
   ]) {
-    const events = [read(10, 8, node), receive(15, node, peer, { kind, term: 1 }), response(20, 8, { node })];
-    const [asked, answered] = historyOf(...events).moments.map(plain);
+    const question = send(11, node, peer, { kind, term: 1 });
+    const events = [
+      read(10, 8, node),
+      receive(15, node, peer, { kind: `${kind}Reply`, term: 1 }),
+      response(20, 8, { node }),
+    ];
+    assert.deepEqual(historyOf(...events).moments, [], 'the reply is to an earlier message');
+
+    const [asked, answered] = historyOf(...events.toSpliced(1, 0, question)).moments.map(plain);
     assert.match(asked, /to read\. .* Only a local read can do without that\.$/);
     assert.match(answered, /A linearizable read sees everything/);
   }

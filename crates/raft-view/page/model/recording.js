@@ -15,6 +15,8 @@ const NEAR = 100 * MILLISECOND;
 /** @type {(a: Event, b: Event) => number} */
 const byTime = (a, b) => a.t - b.t;
 
+/** @typedef {{request: EventOf<'request'>, hasAsked: boolean}} OpenRead `hasAsked` once its server has sent a message */
+
 /** A server that answers a linearizable read has first received one of these. */
 const CONFIRMATIONS = new Set(['ReadIndexReply', 'HeartbeatReply', 'AppendEntriesReply']);
 
@@ -24,25 +26,26 @@ const CONFIRMATIONS = new Set(['ReadIndexReply', 'HeartbeatReply', 'AppendEntrie
  * @param {Event[]} events those of each server in order
  */
 function withoutLocalReads(events) {
-  /** The reads of each server since its last confirmation. @type {Map<number, EventOf<'request'>[]>} */
+  /** The reads of each server that nothing has confirmed. @type {Map<number, OpenRead[]>} */
   const unconfirmed = new Map();
   /** @type {Set<Event>} */
   const local = new Set();
   for (const event of events) {
-    const reads = unconfirmed.get(event.node) ?? [];
-    if (event.type === 'request' && event.kind === 'read') unconfirmed.set(event.node, [...reads, event]);
+    let reads = unconfirmed.get(event.node) ?? [];
+    if (event.type === 'request' && event.kind === 'read') reads.push({ request: event, hasAsked: false });
+    if (event.type === 'gap' || event.type === 'state') reads = [];
 
-    const isConfirmation = event.type === 'receive' && CONFIRMATIONS.has(event.message.kind);
-    if (isConfirmation || event.type === 'gap' || event.type === 'state') unconfirmed.delete(event.node);
+    // Only the reply to a message that was sent after the request can confirm it.
+    if (event.type === 'send') for (const read of reads) read.hasAsked = true;
+    if (event.type === 'receive' && CONFIRMATIONS.has(event.message.kind))
+      reads = reads.filter(({ hasAsked }) => !hasAsked);
 
-    if (event.type !== 'response' || event.error !== undefined) continue;
-    const request = reads.find(({ id, count }) => id === event.id && count === event.count);
-    if (!request) continue;
-    local.add(request).add(event);
-    unconfirmed.set(
-      event.node,
-      reads.filter((read) => read !== request),
-    );
+    if (event.type === 'response') {
+      const read = reads.find(({ request }) => request.id === event.id && request.count === event.count);
+      if (read && event.error === undefined) local.add(read.request).add(event);
+      reads = reads.filter((other) => other !== read);
+    }
+    unconfirmed.set(event.node, reads);
   }
   return events.filter((event) => !local.has(event));
 }
