@@ -9,7 +9,7 @@ use crate::event::{Event, to_lines};
 
 const TEMPLATE: &str = include_str!("../page/index.html");
 /// The page's style sheet, for other pages of the same server.
-pub const STYLE: &str = include_str!("../page/style.css");
+pub const STYLE: &str = concat!(include_str!("../page/style.css"), include_str!("../page/screens.css"));
 
 macro_rules! modules {
     ($($name:literal),* $(,)?) => { &[$(($name, include_str!(concat!("../page/", $name, ".js")))),*] };
