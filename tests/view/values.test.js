@@ -28,9 +28,9 @@ test('a reading holds until an entry that may change the key', () => {
   for (const harmless of [entry(2, 'no-op'), entry(2, 'keep-alive'), entry(2, 'set', 'y', '1'), entry(2, 'incr', 'xy')])
     assert.equal(after(harmless), 'A', JSON.stringify(harmless));
 
-  const ofTheKey = ['set', 'cas', 'incr', 'del'].map((operation) => entry(2, operation, 'x', '1'));
+  const ofTheKey = ['set', 'cas', 'incr', 'del', 'touch'].map((operation) => entry(2, operation, 'x', '1'));
   const ofAnyKey = ['set', 'txn', 'expire', 'revoke', 'import', 'later-addition'].map((name) => entry(2, name));
-  const ranges = [entry(2, 'del', 'a'), entry(2, 'del-prefix', '')];
+  const ranges = [entry(2, 'del', 'a'), entry(2, 'del-prefix', ''), entry(2, 'del-range', 'a')];
   for (const change of [...ofTheKey, ...ofAnyKey, ...ranges, run(2, 1)])
     assert.equal(after(change), undefined, JSON.stringify(change));
 });

@@ -10,6 +10,8 @@ const DEEDS = new Map([
   ['set', 'set a key'],
   ['del', 'delete keys'],
   ['del-prefix', 'delete the keys with a prefix'],
+  ['del-range', 'delete a range of keys'],
+  ['touch', 'change the expiry of a key'],
   ['cas', 'set a key if it has the expected value'],
   ['incr', 'increment a counter'],
   ['txn', 'run a transaction'],
@@ -91,7 +93,9 @@ export function deed(command) {
   if (operation === 'redis-flush') return html`empty ${redisSubjects(command)}`;
   if (operation === 'set') return html`set ${quoted(key)}${value !== undefined && html` to ${quoted(value)}`}`;
   if (operation === 'del-prefix') return html`delete the keys that begin with ${quoted(key)}`;
-  // Of a range, only the start is recorded.
+  if (operation === 'del-range') return html`delete a range of keys that starts at ${quoted(key)}`;
+  if (operation === 'touch') return html`change the expiry of ${quoted(key)}`;
+  // A node of an earlier release records a range in the same way.
   if (operation === 'del') return html`delete ${quoted(key)}, or a range of keys that starts there`;
   return html`${operation === 'incr' ? 'increment' : 'change'} ${quoted(key)}`;
 }
