@@ -169,6 +169,38 @@ fn two_leaders_of_one_term_are_noticed() {
     }
 }
 
+/// n5 has neither history. It gets that of n1, which cannot commit it, and then meets a leader with the other one.
+#[test]
+fn the_entries_of_a_failed_leader_are_compared_with_those_of_the_next() {
+    let mut noticed = 0;
+    for seed in 0..12 {
+        let mut cluster = Cluster::formed(5, seed);
+        cluster.program.may_renounce = true;
+        let (all, second_history) = (cluster.ids(), [n(2), n(3), n(4)]);
+        all.iter().for_each(|id| kill(&mut cluster, *id));
+        let images = Vec::from_iter(all.iter().map(|id| cluster.server(*id).disk.copy()));
+
+        cluster.start_all();
+        cluster.settle();
+        cluster.write(20);
+
+        all.iter().for_each(|id| kill(&mut cluster, *id));
+        second_history.iter().zip(&images[1..]).for_each(|(id, image)| start_on(&mut cluster, *id, image));
+        pass(&mut cluster, 3);
+        cluster.write(2);
+
+        second_history.iter().for_each(|id| kill(&mut cluster, *id));
+        cluster.server(n(5)).disk = images[4].copy();
+        all.iter().for_each(|id| start(&mut cluster, *id));
+        pass(&mut cluster, 5);
+
+        let logged = cluster.logged(n(5));
+        assert!(!logged.contains("diverges"), "seed {seed}: {logged}");
+        noticed += u32::from(logged.contains("contradicts"));
+    }
+    assert!(noticed > 0, "n1 has never led");
+}
+
 /// No entry can be compared then. But the leader's read index is too low.
 #[test]
 fn a_shorter_history_of_the_same_term_is_noticed_behind_a_snapshot() {

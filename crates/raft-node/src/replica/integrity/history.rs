@@ -69,15 +69,28 @@ impl History {
 
         let raft = shared.raft()?;
         let log = raft.log();
+
+        // Since its start, it may have got entries from a leader that has failed before it could commit any.
+        let has_new_commit = raft.commit_index() > self.restored_commit;
+        let is_from_failed_leader =
+            |position: &LogPosition| !has_new_commit && self.restored_term < position.term && position.term < term;
+
         let (prev, agreed) = match result {
-            AppendResult::Matched(index) => (log.position(index)?, log.position(index)?),
+            AppendResult::Matched(index) => {
+                // The leader's no-op may already follow such entries.
+                let mut ends_of_terms = log.terms().map(|(_, last)| last);
+                let inherited = ends_of_terms.find(|last| last.term < term).filter(|last| last.index <= index);
+                let agreed = inherited.filter(is_from_failed_leader).or(log.position(index))?;
+                (agreed, agreed)
+            }
             AppendResult::Mismatch { prev, hint } => (prev, hint),
         };
 
-        let is_from_failed_leader = agreed.term < term && raft.commit_index() <= self.restored_commit;
-        let is_in_doubt = if agreed.term <= self.restored_term || is_from_failed_leader {
+        let is_in_doubt = if agreed.term <= self.restored_term {
             // This server brings entries that no peer has seen it store.
             self.remembered_term.is_some_and(|remembered| remembered < agreed.term)
+        } else if is_from_failed_leader(&agreed) {
+            true
         } else {
             // A later leader brings entries that this server has not seen it store.
             agreed.term < term && agreed == log.last_position() && stored_by_leader() < agreed.term
