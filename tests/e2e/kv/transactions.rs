@@ -46,6 +46,16 @@ fn the_number_of_operations_has_one_limit_in_both_forms() {
 }
 
 #[test]
+fn a_lowered_number_of_operations_holds() {
+    let cluster = Cluster::start_with(1, &["--max-transaction-operations", "4"]);
+    for count in [5, 129] {
+        let refused =
+            failed(&cluster.ctl().run(&["txn", &format!("then {}", "set a 1;".repeat(count))]), 2, "too_large");
+        assert!(refused["message"].as_str().unwrap().contains("the limit is 4"), "{refused}");
+    }
+}
+
+#[test]
 fn a_transaction_that_the_first_release_could_run_needs_no_feature_level() {
     let cluster = Cluster::start_with(1, &["--max-feature-level", "0"]);
     let ctl = cluster.ctl();

@@ -24,10 +24,19 @@ fn a_large_value_from_standard_input_is_written_and_read_like_any_other() {
     for rest in ["", "incr n"] {
         let twice = ctl.run(&["txn", &format!("then get k; get k; {rest}")]).done();
         assert!(twice["results"][0]["found"] == true && twice["results"][1] == twice["results"][0]);
-
-        let scanned = ctl.run(&["txn", &format!("then get k; scan k; {rest}")]).done();
-        assert!(scanned["results"][1]["items"][0]["value"] == twice["results"][0]["value"]);
     }
+    assert_eq!(ctl.run(&["txn", "then scan"]).done()["results"][0]["more"], true, "a simple scan is one page");
+}
+
+#[test]
+fn at_level_3_a_transaction_that_reads_too_much_writes_nothing() {
+    let cluster = Cluster::start_with(1, &["--max-feature-level", "3"]);
+    let ctl = cluster.ctl();
+    ctl.run_with_input(&["set", "k", "-"], &vec![b'x'; 3 << 19]).done();
+
+    assert_eq!(ctl.run(&["txn", "then get k; get k; set seen 1"]).json()["error"], "too_large");
+    ended(&ctl, "get seen", 1);
+    assert_eq!(ctl.run(&["txn", "then get k; set seen 1"]).done()["results"][0]["found"], true);
 }
 
 /// One line for each command that can write `value`.

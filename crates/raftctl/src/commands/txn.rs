@@ -3,8 +3,10 @@
 pub(crate) mod syntax;
 
 use kv_client::{
-    ErrorKind, Get, Keys, Op, OpPage, OpResponse, OpResult, Operation, OperationResult, Put, Transaction, Txn,
+    ErrorKind, Get, Keys, Op, OpPage, OpResponse, OpResult, Operation, OperationResult, Put, Refusal, Transaction, Txn,
 };
+use kv_store::MAX_TRANSACTION_OPERATIONS;
+use kv_store::protocol::ANY_SIZE_LEVEL;
 
 use super::kv::{Value, found_fields, increment_fields, is_large, is_unsupported, write_error};
 use super::range::{Entry, page_fields};
@@ -59,31 +61,39 @@ pub(crate) struct Transact {
 impl Command for Transact {
     type Report = Transacted;
 
-    /// The first release's form takes one round trip, and works with every server. But its limits are lower, so the general form
-    /// takes over where they would show.
+    /// The first release's form takes one round trip, and works with every server. The general form takes over if that one has
+    /// refused the transaction for a limit of its own.
     async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Transacted, CommandError> {
-        let op = Op::Txn(self.txn.clone());
-        let Some(transaction) = self.txn.to_v1() else {
-            let done = session.client().execute(op.clone()).await;
-            return general_results(&op, done.map_err(|error| write_error(error, has_large_value(&op)))?);
-        };
-
-        // A scan in the first form would end early instead of failing.
         let mut refusal = None;
-        if !has_scan(&transaction) {
+        if let Some(transaction) = self.txn.to_v1() {
             match run_first_form(session, &transaction).await {
-                Err(error) if error.kind() == ErrorKind::TooLarge && !error.maybe_applied() => refusal = Some(error),
+                Err(error) if is_limit_of_first_form(&error) && self.has_room_for_reads(session).await => {
+                    refusal = Some(error)
+                }
                 done => return Ok(done?),
             }
         }
 
-        match session.client().execute(op.clone()).await {
-            Err(error) if is_unsupported(&error) && !error.maybe_applied() => match refusal {
-                Some(refusal) => Err(refusal.into()),
-                None => Ok(run_first_form(session, &transaction).await?),
-            },
-            done => general_results(&op, done?),
+        let op = Op::Txn(self.txn.clone());
+        let done = session.client().execute(op.clone()).await.map_err(|error| match refusal {
+            Some(refusal) if is_unsupported(&error) => refusal.into(),
+            Some(_) | None => write_error(error, has_large_value(&op)),
+        })?;
+        general_results(&op, done)
+    }
+}
+
+impl Transact {
+    /// Whether the general form would do all its reads. Below [`ANY_SIZE_LEVEL`], that has room only for the largest value, and
+    /// would apply the writes without the other reads.
+    async fn has_room_for_reads(&self, session: &Session) -> bool {
+        let reads_once = |branch: &[Op]| branch.iter().filter(|op| op.only_reads()).count() <= 1;
+        if reads_once(&self.txn.then) && reads_once(&self.txn.otherwise) {
+            return true;
         }
+
+        let status = session.client().overview().await.ok().and_then(|overview| overview.level);
+        status.is_some_and(|status| status.level >= ANY_SIZE_LEVEL)
     }
 }
 
@@ -132,8 +142,11 @@ fn read_step(get: &Get, OpPage { mut items, counted, next }: OpPage) -> Step {
 
 // --- the first release's form, which every server executes -----------------------------------------------------------
 
-fn has_scan(Transaction { then, otherwise, .. }: &Transaction) -> bool {
-    then.iter().chain(otherwise).any(|operation| matches!(operation, Operation::Scan { .. }))
+/// Nothing was applied then. A limit that the operator has lowered does not count, and only the message tells which one it was.
+fn is_limit_of_first_form(error: &kv_client::Error) -> bool {
+    let too_many_operations = format!("in one list, the limit is {MAX_TRANSACTION_OPERATIONS}");
+    error.refusal() == Some(&Refusal::AnswerTooLarge)
+        || (error.kind() == ErrorKind::TooLarge && error.to_string().contains(&too_many_operations))
 }
 
 async fn run_first_form(session: &Session, transaction: &Transaction) -> Result<Transacted, kv_client::Error> {
