@@ -24,8 +24,10 @@ pub(super) const COMMANDS: &[Spec] = &[Spec {
     summary: "show the end of each node's Raft log; works without a quorum",
     flags: &[FlagSpec::valued("--limit", "N", "the last N entries of each node, 1 to 12 (default 12)")],
     notes: "A ? marks an entry that its node does not know to be committed. An entry is a\n\
-            request, also if it changed nothing, as a failed `cas` does. Long keys and values\n\
-            are shortened. With users it needs the role root.\n\
+            request, also if it changed nothing. It is shown by its kind, key and new value,\n\
+            without conditions or flags; a command such as `touch` may be sent as a `txn`.\n\
+            Two dots stand for what is cut off, or is no longer in the node's memory.\n\
+            With users it needs the role root.\n\
             `raftd log` prints the whole log of a stopped node, and `history` the changes of keys.",
     examples: &["log", "log --limit 3"],
     parse: |arguments| Ok(Box::new(ShowLogs { limit: arguments.number("--limit", MAX_ENTRIES, 1, MAX_ENTRIES)? })),

@@ -1,5 +1,7 @@
 //! Building blocks for the text form of reports.
 
+use unicode_width::UnicodeWidthStr;
+
 use super::escape::escape_unless_json;
 
 /// The text form of a result: the result itself, and a note that explains it.
@@ -44,14 +46,14 @@ pub(crate) fn table(rows: &[impl AsRef<[String]>]) -> String {
     let mut widths = vec![0; rows.first().map_or(0, |row| row.as_ref().len())];
     for row in rows {
         for (width, cell) in widths.iter_mut().zip(row.as_ref()) {
-            *width = (*width).max(cell.chars().count());
+            *width = (*width).max(cell.width());
         }
     }
 
     let mut text = String::new();
     for row in rows {
-        let cells: Vec<String> =
-            row.as_ref().iter().zip(&widths).map(|(cell, width)| format!("{cell:width$}")).collect();
+        let padded = |(cell, width): (&String, &usize)| format!("{cell}{}", " ".repeat(width - cell.width()));
+        let cells: Vec<String> = row.as_ref().iter().zip(&widths).map(padded).collect();
         text.push_str(cells.join("  ").trim_end());
         text.push('\n');
     }

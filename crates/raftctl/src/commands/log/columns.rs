@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 
 use raft_view::State;
+use unicode_width::UnicodeWidthStr;
 
 use super::{Entry, Logs, last_indexes};
-use crate::output::escape::harmless;
+use crate::output::escape::{escape, harmless};
 use crate::output::text::table;
 use crate::words::quote;
 
@@ -29,7 +30,7 @@ pub(super) fn side_by_side(logs: &Logs, width: Option<usize>) -> String {
     let label_width = labels.iter().map(String::len).max().unwrap_or(0);
     let room = width.map_or(usize::MAX, |width| width.saturating_sub(label_width));
     let per_table = (room / MIN_COLUMN_WIDTH).clamp(1, states.len().max(1));
-    let cell_width = (room / per_table).max(MIN_COLUMN_WIDTH) - GAP_WIDTH;
+    let cell_width = (room / per_table).saturating_sub(GAP_WIDTH);
 
     let mut tables = Vec::new();
     for group in states.chunks(per_table) {
@@ -92,7 +93,7 @@ fn words(command: &raft_view::Command) -> String {
     let mut words = vec![harmless(&command.operation)];
 
     let arguments = command.key.iter().chain(&command.other_keys).chain(&command.value);
-    words.extend(arguments.map(|argument| quote(argument.as_bytes())));
+    words.extend(arguments.map(|argument| quoted(argument)));
     if command.more {
         words.push("..".to_owned());
     }
@@ -100,9 +101,21 @@ fn words(command: &raft_view::Command) -> String {
     words.join(" ")
 }
 
-fn shortened(cell: String, width: usize) -> String {
-    if cell.chars().count() <= width {
+/// A node replaces the bytes that are not UTF-8. `quote` could spell the replacement out as if it were the real bytes.
+fn quoted(argument: &str) -> String {
+    if argument.contains(char::REPLACEMENT_CHARACTER) {
+        return format!("'{}'", escape(argument.as_bytes()));
+    }
+    quote(argument.as_bytes())
+}
+
+fn shortened(mut cell: String, width: usize) -> String {
+    if cell.width() <= width {
         return cell;
     }
-    cell.chars().take(width - 2).chain("..".chars()).collect()
+
+    while cell.width() > width.saturating_sub(2) {
+        cell.pop();
+    }
+    cell + ".."
 }

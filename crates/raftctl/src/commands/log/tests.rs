@@ -1,4 +1,5 @@
 use raft_view::{Members, Position, Role, Run};
+use unicode_width::UnicodeWidthStr;
 
 use super::*;
 
@@ -82,16 +83,30 @@ index  term command      term command
 
 #[test]
 fn every_node_is_shown_within_the_width_of_the_terminal() {
-    let value = "long\u{1b}\n".repeat(20);
+    let value = "日本\u{1b}\n".repeat(20);
     let nodes = (1..=5).map(|id| node(id, Role::PreCandidate, 1, 1, &[(1, &value)])).collect();
     let logs = Logs { nodes, limit: MAX_ENTRIES };
 
-    for (width, tables) in [(1, 5), (40, 5), (80, 2), (200, 1)] {
+    for (width, tables) in [(28, 5), (40, 5), (80, 2), (200, 1)] {
         let text = columns::side_by_side(&logs, Some(width));
-        assert!(text.lines().all(|line| line.chars().count() <= width.max(29)), "{text}");
-        assert_eq!((text.matches("index").count(), text.matches("set x $'long").count()), (tables, 5), "{text}");
+        assert!(text.lines().all(|line| line.width() <= width), "{text}");
+        assert_eq!((text.matches("index").count(), text.matches("set x $'").count()), (tables, 5), "{text}");
         assert!(!text.contains('\u{1b}'));
     }
+}
+
+#[test]
+fn wide_characters_keep_the_columns_aligned_and_replaced_bytes_are_not_spelled_out() {
+    let writes = [(1, "日本語"), (1, &*"🙂".repeat(15)), (1, "\u{fffd}\n")];
+    let logs =
+        Logs { nodes: vec![node(1, Role::Leader, 3, 1, &writes), node(2, Role::Follower, 3, 1, &writes)], limit: 3 };
+
+    let text = columns::side_by_side(&logs, Some(60));
+    let start_of_last_column = |line: &str| line.rfind("1    set").map(|start| line[..start].width());
+    let starts: Vec<usize> = text.lines().filter_map(start_of_last_column).collect();
+    assert_eq!(starts, [starts[0]; 3], "{text}");
+    assert!(text.lines().all(|line| line.width() <= 60) && text.contains("'\u{fffd}\\n'"), "{text}");
+    assert!(columns::side_by_side(&logs, Some(1)).contains("index"));
 }
 
 #[test]
