@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Failure } from '../../crates/raft-view/page/live/nodes.js';
 import { Readings } from '../../crates/raft-view/page/live/readings.js';
-import { valueOn } from '../../crates/raft-view/page/model/following.js';
+import { earlierValueOn, valueOn } from '../../crates/raft-view/page/model/following.js';
 import { Recording } from '../../crates/raft-view/page/model/recording.js';
 import { explainKey } from '../../crates/raft-view/page/text/explanations.js';
 import { append, applied, entry, fault, gap, historyOf, plain, playgroundOf, run, state } from './support/events.js';
@@ -139,9 +139,35 @@ test('a read does not count if the key may have changed meanwhile', async () => 
       happen(page);
       return 'B';
     };
-    await page.round();
-    assert.equal(page.followed.readings, undefined, name);
+    assert.deepEqual(await page.round(), [undefined, undefined, undefined], name);
+    assert.ok(
+      (page.followed.readings ?? []).every(({ first }) => first === Infinity),
+      name,
+    );
   }
+});
+
+test('a key that keeps changing shows what an earlier read has found, and says so', async () => {
+  const page = new Page();
+  const log = [SET];
+  page.respond = (reads) => {
+    log.push(entry(log.length + 1, 'set', 'x', 'perhaps refused'));
+    page.record(applied(0, ...log));
+    return `read ${reads}`;
+  };
+
+  for (const expected of ['read 1', 'read 2']) {
+    assert.deepEqual(await page.round(), [undefined, undefined, undefined]);
+    const { world } = page.recording.history;
+    assert.equal(earlierValueOn(page.followed, world.server(2), world), expected);
+    assert.match(
+      plain(explainKey(page.followed, world)),
+      new RegExp(`cannot tell .* An earlier read has found .?${expected}`),
+    );
+  }
+
+  const { world } = historyOf(...applied(1, SET));
+  assert.equal(earlierValueOn(page.followed, world.server(1), world), undefined, 'a replay shows no later value');
 });
 
 test('a read that fails is repeated, unless the reader may not read the key', async () => {

@@ -70,7 +70,7 @@ export async function lostMajority(lesson) {
             own. If both sides took writes, that would be a <em>split brain</em>. So Raft stops instead.`,
         ],
       ],
-      { code: ['count_votes', 'repeat_election'] },
+      { code: ['repeat_election'] },
     ),
     'Restart n4',
   );

@@ -6,7 +6,7 @@
 /** @import {Markup} from '#text/markup' */
 import { onTheWay, TIMER_GAP } from '#draw/layout';
 import { square } from '#draw/shapes';
-import { valueOn } from '#model/following';
+import { earlierValueOn, valueOn } from '#model/following';
 import { direction } from '#model/format';
 import { clamp } from '#model/sorted';
 import { idsOf, isDown, lookOf, majorityOf, votersOf } from '#model/world';
@@ -100,7 +100,10 @@ function drawServer(server, world, { places, radius, captionLines }, { picked, i
 /** @param {Followed} followed @param {Server} server @param {World} world */
 function valueText(followed, server, world) {
   const value = valueOn(followed, server, world);
-  return value === null ? 'no value' : tagText([followed.key, `=${value ?? '?'}`]);
+  if (value !== undefined) return value === null ? 'no value' : tagText([followed.key, `=${value}`]);
+
+  const earlier = earlierValueOn(followed, server, world);
+  return tagText([followed.key, typeof earlier === 'string' ? `≈${earlier}` : '=?']);
 }
 
 /** The two bars of a pause button, on the rim of the disc. @param {number} radius */

@@ -72,8 +72,8 @@ export class Readings {
   }
 
   /**
-   * A response does not name the index at which it was read. It counts only if the server's events from before and after
-   * it show no change in between.
+   * A response does not name the index at which it was read. It holds for an index only if the server's events from before and
+   * after it show no change in between.
    * @param {Followed} followed
    * @param {number} id
    * @param {Source} source
@@ -96,12 +96,12 @@ export class Readings {
     const after = this.#world.server(id);
     const isCaughtUp = source.polledAt >= readAt && isRecorded(after) && !this.#view.recording.isBehind(id);
     const isSameProcess = after.incarnation === before.incarnation;
-    const isUnchanged = lastChangeOf(followed.key, after, this.#world) <= before.applied;
-    if (!isCaughtUp || !isSameProcess || !isUnchanged) return;
+    if (!isCaughtUp || !isSameProcess) return;
 
+    const isUnchanged = lastChangeOf(followed.key, after, this.#world) <= before.applied;
     const earlier = followed.readings?.slice(1 - MAX_READINGS) ?? [];
-    followed.readings = [...earlier, { first: changed, last: after.applied, value }];
-    done.set(id, changed);
+    followed.readings = [...earlier, { first: isUnchanged ? changed : Infinity, last: after.applied, value }];
+    if (isUnchanged) done.set(id, changed);
   }
 
   /** Returns `undefined` if the read fails. @param {Followed} followed @param {Source} source */

@@ -10,7 +10,12 @@ import { RECENT_CLIENTS } from '#model/history';
 import { between, countUntil } from '#model/sorted';
 
 /** @typedef {string | null} Value `null` if the key does not exist */
-/** @typedef {{first: number, last: number, value: Value}} Reading what a read has found, and for which applied indexes */
+/**
+ * @typedef {object} Reading what a read has found
+ * @property {number} first the first applied index for which it holds; `Infinity` if the key may have changed during the read
+ * @property {number} last the read has happened at this index or before
+ * @property {Value} value
+ */
 /**
  * @typedef {object} Followed
  * @property {string} key
@@ -94,6 +99,19 @@ export function valueOn({ key, readings }, server, world) {
   if (changed === 0) return null;
   const command = world.commandAt(server, changed);
   return command?.operation === 'set' ? command.value : undefined;
+}
+
+/**
+ * Returns the latest value that a read has found before the entries that a server has applied. While a key keeps changing, the
+ * page knows nothing more recent.
+ * @param {Followed} followed
+ * @param {Server} server
+ * @param {World} world
+ * @returns {Value | undefined}
+ */
+export function earlierValueOn({ key, readings }, server, world) {
+  if (server.incarnation === undefined || mayHaveChangedUnseen(key, server, world)) return undefined;
+  return readings?.findLast(({ last }) => last <= server.applied)?.value;
 }
 
 /**

@@ -6,7 +6,7 @@
 /** @import {Message} from '#model/messages' */
 /** @import {Server, World} from '#model/world' */
 /** @import {Sentence} from '#text/narrator' */
-import { valueOn } from '#model/following';
+import { earlierValueOn, valueOn } from '#model/following';
 import { direction, isGrant, SECOND } from '#model/format';
 import { isIdle, lastIndex, runAt, termAt } from '#model/log';
 import { isOnItsWay, lossOf } from '#model/messages';
@@ -282,9 +282,15 @@ export function explainKey(followed, world) {
     (value, i) => html`${i > 0 && '; '}${value === null ? 'nothing' : quoted(value)} on ${having(value)}`,
   );
 
+  const uncertain = running.filter((_, i) => values[i] === undefined);
+  const earlier = uncertain
+    .map((server) => earlierValueOn(followed, server, world))
+    .find((value) => typeof value === 'string');
+
   const sentences = [
     found.length > 0 && html`A local read of ${key} finds ${reads}.`,
     values.includes(undefined) && html`The page cannot tell the value of ${key} on ${having(undefined)}.`,
+    earlier !== undefined && html`An earlier read has found ${quoted(earlier)}.`,
     paused.length > 0 && html`A read gets no answer from ${listed(paused.map(chip))}.`,
   ];
   return { text: spaced(sentences.filter(Boolean)) };
