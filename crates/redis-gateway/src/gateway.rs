@@ -232,23 +232,24 @@ impl<N: Node> Thread<N> {
 
     fn accept(&self, arrival: Arrival) {
         let (Arrival::Client(stream, ..) | Arrival::Relay(stream, _)) = &arrival;
-        if stream.socket().move_to_current_runtime().is_err() {
-            if let Some(address) = stream.socket().peer_address() {
-                self.closed.add_one(OUT_OF_FILES, address);
-            }
-            return;
-        }
-
         let socket = stream.socket().clone();
         let shared = Rc::clone(&self.shared);
         let view = self.node.view();
         let first_term = view.borrow().route.term();
         let accepted_at = shared.clock.monotonic();
         self.connections.spawn_local(async move {
+            let Connections { ref switch, ref closed, patience, .. } = *shared;
+
+            // If the socket were moved before this task runs, it could be ready already, and pass the tasks that wait.
+            if socket.move_to_current_runtime().is_err() {
+                if let Some(address) = socket.peer_address() {
+                    closed.add_one(OUT_OF_FILES, address);
+                }
+                return;
+            }
             // A client that has timed out on an older connection may send its next write on this one.
             socket.yield_to_earlier_input().await;
 
-            let Connections { ref switch, ref closed, patience, .. } = *shared;
             match arrival {
                 Arrival::Client(stream, caller, guard) => match switch.outlet(0, patience).await {
                     Some(outlet) => {
