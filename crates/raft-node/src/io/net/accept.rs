@@ -197,7 +197,11 @@ fn evict_oldest_handshake(handshakes: &mut VecDeque<CancellationToken>, limit: u
 async fn route(tcp: TcpStream, from: SocketAddr, serves: Serves, shared: Arc<Shared>, handshake: Handshake) {
     let ended = handshake.ended.clone();
     let deadline = Instant::now() + shared.handshake_timeout;
+
+    // A socket that was registered before this task ran could be ready already, and pass earlier connections that wait.
+    let Ok(tcp) = tcp.into_std().and_then(TcpStream::from_std) else { return };
     let Ok(stream) = Stream::accepted(tcp, Arc::clone(&shared.pulse)) else { return };
+
     let routing = async {
         let routed = match &shared.router {
             Some(router) => {
