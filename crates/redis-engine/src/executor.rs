@@ -88,6 +88,8 @@ pub struct Executor {
     next_expiry: Duration,
     /// The client whose turn the last round has ended in. It goes last in the next, after those that have sent something since.
     interrupted: Option<ClientId>,
+    /// Whether the last round has left clients that could run.
+    has_backlog: bool,
     /// Whether it has no epoch of its own.
     is_read_only: bool,
 }
@@ -125,6 +127,7 @@ impl Executor {
             auditor: Auditor::default(),
             next_expiry: Duration::ZERO,
             interrupted: None,
+            has_backlog: false,
             is_read_only,
         };
         if let Some(patience) = patience {
@@ -199,6 +202,7 @@ impl Executor {
     fn run_requests(&mut self, credits: &mut Vec<Dispatch>) {
         // A round that can run nothing costs nobody a turn.
         if let Some(id) = self.interrupted.filter(|_| !self.is_log_behind()) {
+            self.interrupted = None;
             self.server.runnable.retain(|other| *other != id);
             self.server.runnable.push_back(id);
         }
@@ -222,7 +226,7 @@ impl Executor {
                 break;
             }
         }
-        self.interrupted = self.server.runnable.front().copied();
+        self.has_backlog = !self.server.runnable.is_empty();
     }
 
     /// Runs a postponed request, or one of the first runnable client, which gets its credit if it has none. Returns `false` if no
@@ -233,7 +237,9 @@ impl Executor {
         }
         let Some(&id) = self.server.runnable.front() else { return false };
 
-        if !self.server.run_next(id) {
+        let has_run = self.server.run_next(id);
+        self.interrupted = has_run.then_some(id);
+        if !has_run {
             self.server.runnable.pop_front();
             credits.extend(self.auditor.credit(&mut self.server, id).map(Dispatch::from));
         }
@@ -262,7 +268,7 @@ impl Executor {
     /// The size of the requests that wait for the log, or for the next round.
     fn backlog_bytes(&self) -> usize {
         let Server { turns, runnable, clients, .. } = &self.server;
-        if self.interrupted.is_none() {
+        if !self.has_backlog {
             return turns.size_bytes();
         }
 

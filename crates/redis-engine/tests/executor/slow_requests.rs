@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use redis_engine::ClientId;
+
 use crate::commits::Node;
 
 const UNDONE: &str = "-ERR the request exceeded 30 seconds and was undone; split it, or simplify its patterns";
@@ -99,6 +101,17 @@ fn other_clients_get_their_turn_within_a_pipeline_of_slow_requests() {
     node.send(0, "INCR n; INCR n; INCR n");
     assert_eq!(ask(node, 1, "INCR n"), ":2");
     assert_eq!(node.take(0), ":1 :3 :4");
+}
+
+/// At this pace each round takes one step, so some end between two clients.
+#[test]
+fn a_client_that_a_round_has_not_reached_keeps_its_place() {
+    let node = &mut node_after("PING");
+    node.executor.handle_input(ClientId(0), "INCR".into());
+    node.send(1, "INCR n");
+
+    assert_eq!(ask(node, 0, " n"), ":2");
+    assert_eq!(node.take(1), ":1");
 }
 
 #[test]
