@@ -93,7 +93,11 @@ async fn connect(address: &str, role: Role) -> Result<(Connection, Welcome), Con
 }
 
 async fn client_of<S: Service<List>>(node: &Node<List, S>) -> tokio::net::TcpStream {
-    connect(&node.address().to_string(), Role::Client).await.unwrap().0.into_inner()
+    let stream = connect(&node.address().to_string(), Role::Client).await.unwrap().0.into_inner();
+
+    // As any client does. The kernel would end the connection once the node has taken nothing for as long as a peer may.
+    raft_net::allow_slow_reader(&stream).unwrap();
+    stream
 }
 
 // --- clients over the network ------------------------------------------------------------------------------------
