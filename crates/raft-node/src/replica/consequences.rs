@@ -6,7 +6,7 @@ use super::Replica;
 use super::shared::{Consequence, LeadershipState};
 use crate::disk::jobs::{DiskJob, SnapshotJob};
 use crate::machine::StateMachine;
-use crate::messages::peer::PeerMessage;
+use crate::messages::node::NodeMessage;
 use crate::observe::event::NodeEvent;
 
 impl<M: StateMachine, W> Replica<M, W> {
@@ -117,7 +117,7 @@ impl<M: StateMachine, W> Replica<M, W> {
 
         self.shared.counters.messages_sent += 1;
         let entry_at_floor = self.log_repair.entry_at_floor(&self.shared, &message);
-        self.shared.send(to, PeerMessage::Raft(message));
+        self.shared.send(to, NodeMessage::Raft(message));
         if let Some(entry_at_floor) = entry_at_floor {
             self.shared.send(to, entry_at_floor);
         }

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use raft_core::{Body, ClusterId, DiskId, Input, LogIndex, Message, NodeId};
+use raft_core::{Body, ClusterId, Input, LogIndex, Message, NodeId};
 use raft_net::LinkKind;
-use raft_net::peer::SendError;
+use raft_net::peer::{SendError, link_of};
 
 use super::requests::Route;
 use super::requests::vetting::Verdict;
@@ -14,17 +14,25 @@ use super::shared::pending::Requester;
 use super::{PeerEvent, PeerIdentity, Replica, formation};
 use crate::machine::StateMachine;
 use crate::messages::answer::{Answer, Failure, MAX_COMMAND_BYTES};
-use crate::messages::extension::Extension;
-use crate::messages::peer::{ECHO_VERSION, PeerMessage};
-use crate::messages::state_report::{REPORT_INDEX, StateReport};
+use crate::messages::node::NodeMessage;
+use crate::messages::peer::ECHO_VERSION;
 use crate::observe::recorder::Observation;
 
 impl<M: StateMachine, W> Replica<M, W> {
     /// `draw` returns a random number, for the ID of a new cluster.
     pub(crate) fn handle_peer_event(&mut self, event: PeerEvent, draw: &mut dyn FnMut() -> u128) {
         match event {
-            PeerEvent::Message { from, message } => self.handle_message(from, message, draw),
-            PeerEvent::SendFailed { to, message, why } => self.handle_lost_message(to, &message, why),
+            PeerEvent::Message { from, message } => {
+                self.shared.counters.messages_received += 1;
+                if let Some(message) = NodeMessage::from_wire(message) {
+                    self.handle_message(from, message, draw);
+                }
+            }
+            PeerEvent::SendFailed { to, message, why } => {
+                if let Some(message) = NodeMessage::from_wire(message) {
+                    self.handle_lost_message(to, &message, why);
+                }
+            }
 
             PeerEvent::Announced { from, announced } => {
                 self.disk_promises.handle_announced(&mut self.shared, from, &announced);
@@ -79,75 +87,91 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.settle();
     }
 
-    fn handle_message(&mut self, from: PeerIdentity, message: PeerMessage, draw: &mut dyn FnMut() -> u128) {
+    fn handle_message(&mut self, from: PeerIdentity, message: NodeMessage, draw: &mut dyn FnMut() -> u128) {
         let shared = &mut self.shared;
-        shared.counters.messages_received += 1;
         if self.membership.is_below_level(shared, from) {
             // The link is from before the raise and about to be closed.
             return;
         }
 
         shared.record(Observation::Received(from.id, &message));
-        if let Some(extension) = Extension::from_message(&message) {
-            return self.handle_extension(from, extension);
-        }
-
         match message {
-            PeerMessage::Raft(Message { body: Body::AppendEntries { entries, .. }, .. })
-            | PeerMessage::Before { entries }
+            NodeMessage::Raft(Message { body: Body::AppendEntries { entries, .. }, .. })
+            | NodeMessage::Before { entries }
                 if self.membership.is_beyond_support(&entries) => {}
-            PeerMessage::Raft(message) => self.handle_raft_message(from, message),
-            PeerMessage::Formation(state) => match &mut self.forming {
+            NodeMessage::Raft(message) => self.handle_raft_message(from, message),
+            NodeMessage::Formation(state) => match &mut self.forming {
                 Some(forming) => forming.handle(shared, from, state, draw),
                 None => formation::answer_unformed(shared, from.id, &state),
             },
 
-            PeerMessage::Forward { id, timeout_ms, command } => {
+            NodeMessage::Forward { id, timeout_ms, command } => {
                 let deadline = shared.now.after(Duration::from_millis(timeout_ms.into()));
                 let follower = Requester::Follower { id: from.id, forward: id };
                 self.admit_command(follower, None, Route::Here, command, deadline);
             }
-            PeerMessage::ForwardReply { id, outcome } => {
+            NodeMessage::ForwardReply { id, outcome } => {
                 let answer = outcome.map_or_else(|refusal| Answer::Failed(refusal.into()), Answer::Applied);
                 self.requests.handle_forward_answered(shared, from.id, id, answer);
             }
-            PeerMessage::Transfer { id, timeout_ms, to } => {
+            NodeMessage::ReplyPart { id, offset, data, is_last } => {
+                if self.requests.is_forwarded(from.id, id)
+                    && let Some(reply) = self.large_replies.handle_part(shared, (from.id, id), offset, &data, is_last)
+                {
+                    self.requests.handle_forward_answered(shared, from.id, id, Answer::Applied(reply));
+                }
+            }
+            NodeMessage::NextPart { id, offset } => self.large_replies.send_part(shared, (from.id, id), offset),
+            NodeMessage::Transfer { id, timeout_ms, to } => {
                 let deadline = shared.now.after(Duration::from_millis(timeout_ms.into()));
                 self.admit_transfer(Requester::Follower { id: from.id, forward: id }, to, deadline);
             }
-            PeerMessage::Transferred { id, leadership } => {
+            NodeMessage::Transferred { id, leadership } => {
                 self.requests.handle_forward_answered(shared, from.id, id, Answer::Transferred(leadership));
             }
 
-            PeerMessage::DiskFull => {
-                if shared.is_member(from) {
-                    self.disk_full.handle_peer_full(shared.now, from.id);
-                    self.rank_followers();
-                }
+            NodeMessage::Vet { id, command } => self.vet(from.id, id, command),
+            NodeMessage::Echo { id, command } => {
+                self.vetting.handle_answer(shared, from.id, id, &Verdict::Echo(&command))
             }
-            PeerMessage::StateHash { index: REPORT_INDEX, hash } => {
-                if shared.is_member(from) {
-                    self.succession.handle_report(shared, from.id, StateReport::from_hash(hash));
-                    self.rank_followers();
-                }
+            NodeMessage::Vetted { id, objection } => {
+                let verdict = if objection.is_some() { Verdict::Refused } else { Verdict::Unvetted };
+                self.vetting.handle_answer(shared, from.id, id, &verdict);
             }
-            PeerMessage::CompareState { index } => self.handle_compare_state(from, index),
-            PeerMessage::StateHash { index, hash } => {
-                let finding = self.state_check.handle_state_hash(shared, from, index, Some(hash));
+
+            NodeMessage::CompareState { index } => self.handle_compare_state(from, index),
+            NodeMessage::StateHash { index, hash, is_halted } => {
+                if is_halted {
+                    self.state_check.note_halted(shared, from, index);
+                }
+                let finding = self.state_check.handle_state_hash(shared, from, index, hash);
                 self.handle_finding(finding);
             }
-            PeerMessage::Elected { term, reason } => self.leader_changes.handle_elected(shared, term, reason),
+            NodeMessage::StateReport(_) | NodeMessage::DiskFull if !shared.is_member(from) => {}
+            NodeMessage::StateReport(report) => {
+                self.succession.handle_report(shared, from.id, report);
+                self.rank_followers();
+            }
+            NodeMessage::DiskFull => {
+                self.disk_full.handle_peer_full(shared.now, from.id);
+                self.rank_followers();
+            }
+            NodeMessage::Elected { term, reason } => self.leader_changes.handle_elected(shared, term, reason),
 
-            PeerMessage::Introduction { address, is_newcomer } => {
+            NodeMessage::Introduction { address, is_newcomer } => {
                 self.membership.handle_introduction(shared, from, address, is_newcomer);
             }
-            PeerMessage::Members { members } => self.membership.handle_members(shared, from.id, members),
-            PeerMessage::NotAdmitted { reason } => self.membership.handle_rejected(shared, from.id, reason),
+            NodeMessage::Members { members } => self.membership.handle_members(shared, from.id, members),
+            NodeMessage::NotAdmitted { reason } => self.membership.handle_rejected(shared, from.id, reason),
 
-            PeerMessage::WhatIsBefore { position } => {
+            NodeMessage::WhatIsBefore { position } => {
                 self.log_repair.send_preceding_entries(&mut self.shared, &mut self.evicted, from.id, position);
             }
-            PeerMessage::Before { entries } => self.log_repair.handle_preceding_entries(shared, &entries),
+            NodeMessage::Before { entries } => self.log_repair.handle_preceding_entries(shared, &entries),
+            NodeMessage::LastSeen { stored, to_disk, promises } => {
+                self.disk_promises.note_stored(from, stored);
+                self.disk_promises.compare(shared, from.id, to_disk, promises);
+            }
         }
     }
 
@@ -178,67 +202,25 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
     }
 
-    fn handle_extension(&mut self, sender: PeerIdentity, extension: Extension) {
-        let from = sender.id;
-        let shared = &mut self.shared;
-
-        match extension {
-            Extension::Vet { id, command } => self.vet(from, id, command),
-            Extension::Echo { id, command } => self.vetting.handle_answer(shared, from, id, &Verdict::Echo(&command)),
-            Extension::Vetted { id, objection } => {
-                let verdict = if objection.is_some() { Verdict::Refused } else { Verdict::Unvetted };
-                self.vetting.handle_answer(shared, from, id, &verdict);
-            }
-
-            Extension::NoStateHash { index } => {
-                let finding = self.state_check.handle_state_hash(shared, sender, LogIndex(index), None);
-                self.handle_finding(finding);
-            }
-            Extension::HaltedStateHash { index, hash } => {
-                self.state_check.note_halted(shared, sender, LogIndex(index));
-                let finding = self.state_check.handle_state_hash(shared, sender, LogIndex(index), hash);
-                self.handle_finding(finding);
-            }
-
-            Extension::Testimony { stored, to_disk, promises } => {
-                self.disk_promises.note_stored(sender, stored);
-                self.disk_promises.compare(shared, from, DiskId(to_disk), promises);
-            }
-
-            Extension::NextPart { id, offset } => self.large_replies.send_part(shared, (from, id), offset),
-            Extension::ReplyPart { id, offset, data, is_last } => {
-                if self.requests.is_forwarded(from, id)
-                    && let Some(reply) = self.large_replies.handle_part(shared, (from, id), offset, &data, is_last)
-                {
-                    self.requests.handle_forward_answered(shared, from, id, Answer::Applied(reply));
-                }
-            }
-        }
-    }
-
     fn vet(&mut self, asker: NodeId, id: u64, command: Bytes) {
         let takes_echo = self.membership.link_version_of(&self.shared, asker) >= ECHO_VERSION;
 
         let answer = match self.echo(command) {
-            Ok(command) if takes_echo && command.len() <= MAX_COMMAND_BYTES => Extension::Echo { id, command },
-            echo => Extension::Vetted { id, objection: echo.err() },
+            Ok(command) if takes_echo && command.len() <= MAX_COMMAND_BYTES => NodeMessage::Echo { id, command },
+            echo => NodeMessage::Vetted { id, objection: echo.err() },
         };
-        self.shared.send(asker, answer.to_message());
+        self.shared.send(asker, answer);
     }
 
-    fn handle_lost_message(&mut self, to: NodeId, message: &PeerMessage, why: SendError) {
+    #[expect(clippy::wildcard_enum_match_arm, reason = "only these messages have somebody who waits for them")]
+    fn handle_lost_message(&mut self, to: NodeId, message: &NodeMessage, why: SendError) {
         self.shared.record(Observation::Lost(to, message, why));
 
-        if let Some(Extension::Vet { id, .. }) = Extension::from_message(message) {
-            let earlier = self.membership.earlier_versions(&self.shared);
-            self.vetting.handle_lost(&mut self.shared, id, to, &earlier);
-        }
-
         match message {
-            PeerMessage::Raft(_) if message.link() == LinkKind::Bulk => {
+            NodeMessage::Raft(message) if link_of(message) == LinkKind::Bulk => {
                 self.shared.step(Input::Unreachable { peer: to });
             }
-            PeerMessage::Forward { id, .. } | PeerMessage::Transfer { id, .. } => {
+            NodeMessage::Forward { id, .. } | NodeMessage::Transfer { id, .. } => {
                 // The message was never sent, so the request was certainly not done.
                 let failure = match why {
                     SendError::NotConnected => Failure::NoLeader,
@@ -246,21 +228,13 @@ impl<M: StateMachine, W> Replica<M, W> {
                 };
                 self.requests.fail_unsent(&mut self.shared, to, *id, failure);
             }
+            NodeMessage::Vet { id, .. } => {
+                let earlier = self.membership.earlier_versions(&self.shared);
+                self.vetting.handle_lost(&mut self.shared, *id, to, &earlier);
+            }
             // Short messages are repeated. A follower whose response is lost learns from the next link that the old one
             // broke.
-            PeerMessage::Raft(_)
-            | PeerMessage::Formation(_)
-            | PeerMessage::ForwardReply { .. }
-            | PeerMessage::Transferred { .. }
-            | PeerMessage::DiskFull
-            | PeerMessage::CompareState { .. }
-            | PeerMessage::StateHash { .. }
-            | PeerMessage::Elected { .. }
-            | PeerMessage::Introduction { .. }
-            | PeerMessage::Members { .. }
-            | PeerMessage::WhatIsBefore { .. }
-            | PeerMessage::Before { .. }
-            | PeerMessage::NotAdmitted { .. } => {}
+            _ => {}
         }
     }
 

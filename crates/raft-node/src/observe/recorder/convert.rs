@@ -9,8 +9,7 @@ use raft_core::{
 };
 use raft_view::{self as view, Command, Kind, Members, Position, Role, Run, Word};
 
-use crate::messages::extension::EXTENSION_ID;
-use crate::messages::peer::PeerMessage;
+use crate::messages::node::NodeMessage;
 
 /// [`crate::StateMachine::describe_command`].
 pub(crate) type Describe = fn(&Bytes) -> Command;
@@ -88,24 +87,13 @@ const fn configuration(entry: &Entry) -> Option<&Configuration> {
 }
 
 /// `None` for messages that are neither the protocol's nor part of a write.
-pub(super) fn message(message: &PeerMessage) -> Option<view::Message> {
+#[expect(clippy::wildcard_enum_match_arm, reason = "the format of recordings has no other messages")]
+pub(super) fn message(message: &NodeMessage) -> Option<view::Message> {
     let (term, body) = match *message {
-        PeerMessage::Raft(ref message) => (message.term.0, body(&message.body)),
-        PeerMessage::Forward { id, .. } => (0, view::Body::Forward { id }),
-        PeerMessage::ForwardReply { id: EXTENSION_ID, .. } => return None,
-        PeerMessage::ForwardReply { id, .. } => (0, view::Body::ForwardReply { id }),
-        PeerMessage::Formation(_)
-        | PeerMessage::Transfer { .. }
-        | PeerMessage::Transferred { .. }
-        | PeerMessage::DiskFull
-        | PeerMessage::CompareState { .. }
-        | PeerMessage::StateHash { .. }
-        | PeerMessage::Elected { .. }
-        | PeerMessage::Introduction { .. }
-        | PeerMessage::Members { .. }
-        | PeerMessage::WhatIsBefore { .. }
-        | PeerMessage::Before { .. }
-        | PeerMessage::NotAdmitted { .. } => return None,
+        NodeMessage::Raft(ref message) => (message.term.0, body(&message.body)),
+        NodeMessage::Forward { id, .. } => (0, view::Body::Forward { id }),
+        NodeMessage::ForwardReply { id, .. } => (0, view::Body::ForwardReply { id }),
+        _ => return None,
     };
     Some(view::Message { body, term })
 }

@@ -5,7 +5,7 @@ use raft_core::{Input, LogIndex};
 use super::runner::Hashes;
 use crate::machine::StateMachine;
 use crate::messages::answer::Failure;
-use crate::messages::peer::PeerMessage;
+use crate::messages::node::NodeMessage;
 use crate::observe::event::NodeEvent;
 use crate::replica::Replica;
 use crate::replica::integrity::state_check::{Finding, Versions};
@@ -30,7 +30,7 @@ impl<M: StateMachine, W> Replica<M, W> {
 
         // No server can have applied more than the end of the log, as long as that entry is not committed.
         let Some(index) = self.shared.raft().map(|raft| raft.log().last_index()) else { return };
-        self.shared.send_to_other_members(&PeerMessage::CompareState { index });
+        self.shared.send_to_other_members(&NodeMessage::CompareState { index });
         self.begin_comparison(index);
     }
 

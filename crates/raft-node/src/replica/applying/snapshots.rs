@@ -5,7 +5,8 @@ use raft_core::{Body, Input, LogIndex, LogPosition, Message, NodeId, Raft, Snaps
 use crate::disk::jobs::SnapshotDone;
 use crate::machine::StateMachine;
 use crate::messages::answer::Failure;
-use crate::messages::peer::{PeerMessage, STREAMED_CHUNKS_VERSION};
+use crate::messages::node::NodeMessage;
+use crate::messages::peer::STREAMED_CHUNKS_VERSION;
 use crate::observe::event::NodeEvent;
 use crate::replica::Replica;
 
@@ -119,7 +120,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
 
         shared.counters.messages_sent += 1;
-        shared.send(to, PeerMessage::Raft(message));
+        shared.send(to, NodeMessage::Raft(message));
     }
 
     /// Handles a new and valid snapshot on disk.

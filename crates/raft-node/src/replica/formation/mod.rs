@@ -19,7 +19,8 @@ pub(crate) use self::claim::TERM_JUMP;
 pub use self::claim::{CLAIM_WAIT, Claim, claim_wait};
 use super::shared::{Formed, Shared};
 use crate::disk::jobs::DiskJob;
-use crate::messages::peer::{FormationRecord, FormationState, PeerMessage};
+use crate::messages::node::NodeMessage;
+use crate::messages::peer::{FormationRecord, FormationState};
 use crate::observe::event::NodeEvent;
 
 /// How often a server that has not formed sends its state.
@@ -77,7 +78,7 @@ impl Forming {
         }
         self.announce_at = shared.now.after(ANNOUNCE_INTERVAL);
         let state = self.agreement.state();
-        shared.messages.extend(self.agreement.others().map(|peer| (peer, PeerMessage::Formation(state.clone()))));
+        shared.messages.extend(self.agreement.others().map(|peer| (peer, NodeMessage::Formation(state.clone()))));
         self.log_missing(shared);
         take_step(shared, self.agreement.advance(|| ClusterId(draw())));
     }
@@ -129,7 +130,7 @@ impl Forming {
         );
         let record = FormationRecord::new(cluster, raft.configuration());
         for (peer, _) in raft.configuration().members().filter(|(id, _)| *id != raft.id()) {
-            shared.send(peer, PeerMessage::Formation(FormationState::Formed(record.clone())));
+            shared.send(peer, NodeMessage::Formation(FormationState::Formed(record.clone())));
         }
         shared.events.push(if initial.is_empty() {
             NodeEvent::AsksToJoin { cluster }
@@ -148,7 +149,7 @@ pub(super) fn answer_unformed(shared: &mut Shared, to: NodeId, state: &Formation
     let can_tell = !initial.is_empty() || (LogIndex(1)..=raft.commit_index()).contains(&raft.configuration_index());
     if can_tell && !matches!(state, FormationState::Formed(_)) {
         let record = FormationRecord::new(*cluster, initial);
-        shared.send(to, PeerMessage::Formation(FormationState::Formed(record)));
+        shared.send(to, NodeMessage::Formation(FormationState::Formed(record)));
     }
 }
 

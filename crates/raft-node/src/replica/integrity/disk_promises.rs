@@ -21,7 +21,7 @@ use raft_core::{
 use raft_net::{Announcement, Promises};
 use raft_storage::Mark;
 
-use crate::messages::extension::Extension;
+use crate::messages::node::NodeMessage;
 use crate::observe::event::NodeEvent;
 use crate::observe::trouble::Trouble;
 use crate::replica::shared::Shared;
@@ -317,8 +317,7 @@ impl DiskPromises {
 
         let stored = committed_up_to(raft, raft.durable_index());
         for (&(id, disk), peer_disk) in self.disks.iter().filter(|(_, peer_disk)| peer_disk.linked.is_some()) {
-            let testimony = Extension::Testimony { stored, to_disk: disk.0, promises: peer_disk.promises };
-            shared.send(id, testimony.to_message());
+            shared.send(id, NodeMessage::LastSeen { stored, to_disk: disk, promises: peer_disk.promises });
         }
     }
 

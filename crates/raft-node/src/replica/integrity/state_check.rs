@@ -27,8 +27,7 @@ use std::time::Duration;
 
 use raft_core::{Configuration, Instant, LogIndex, NodeId, PeerIdentity};
 
-use crate::messages::extension::Extension;
-use crate::messages::peer::PeerMessage;
+use crate::messages::node::NodeMessage;
 use crate::observe::event::NodeEvent;
 use crate::replica::shared::Shared;
 
@@ -187,11 +186,7 @@ impl StateCheck {
         let members = shared.configuration().into_iter().flat_map(Configuration::members).map(|(id, _)| id);
         let peers: Vec<NodeId> = members.filter(|id| *id != own && self.is_compared_with(*id)).collect();
         let is_halted = shared.has_halted_upgrade();
-        let message = match hash {
-            _ if is_halted => Extension::HaltedStateHash { index: index.0, hash }.to_message(),
-            Some(hash) => PeerMessage::StateHash { index, hash },
-            None => Extension::NoStateHash { index: index.0 }.to_message(),
-        };
+        let message = NodeMessage::StateHash { index, hash, is_halted };
         for peer in peers {
             shared.send(peer, message.clone());
         }

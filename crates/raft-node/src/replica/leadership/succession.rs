@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use raft_core::{Handicap, Input, Instant, NodeId};
 
-use crate::messages::state_report::StateReport;
+use crate::messages::node::{NodeMessage, StateReport};
 use crate::observe::event::NodeEvent;
 use crate::replica::shared::{Formed, Shared};
 
@@ -55,7 +55,7 @@ impl Succession {
 
         let lag = shared.apply_lag.at(shared.now);
         let report = if shared.is_state_usable() { StateReport::Behind(lag) } else { StateReport::Unusable };
-        shared.send_to_other_members(&report.to_message());
+        shared.send_to_other_members(&NodeMessage::StateReport(report));
         self.report_at = shared.now.after(reported_lag(shared) / 2);
     }
 

@@ -17,7 +17,7 @@ use raft_core::{MAX_ADDRESS_BYTES, MAX_LEARNERS, MAX_VOTERS, Member, MemberChang
 
 use super::Membership;
 use super::inquiry::Found;
-use crate::messages::peer::PeerMessage;
+use crate::messages::node::NodeMessage;
 use crate::observe::event::NodeEvent;
 use crate::replica::shared::Shared;
 
@@ -113,7 +113,7 @@ impl Membership {
             }
         }
 
-        shared.send(to, PeerMessage::Members { members });
+        shared.send(to, NodeMessage::Members { members });
     }
 
     pub(super) fn note_hints(&mut self, members: Vec<(NodeId, String)>) {

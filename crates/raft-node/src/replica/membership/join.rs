@@ -16,7 +16,7 @@ use raft_core::{ChangeRefusal, Configuration, DiskId, Member, MemberChange, Node
 
 use super::Membership;
 use super::inquiry::Found;
-use crate::messages::peer::PeerMessage;
+use crate::messages::node::NodeMessage;
 use crate::observe::event::NodeEvent;
 use crate::replica::shared::{Formed, Shared};
 
@@ -217,14 +217,14 @@ impl Membership {
         let Some(configuration) = shared.configuration() else { return };
         let known = configuration.member(from.id).cloned();
         let members = configuration.members().map(|(id, member)| (id, member.address.clone())).collect();
-        shared.send(from.id, PeerMessage::Members { members });
+        shared.send(from.id, NodeMessage::Members { members });
 
         if !shared.is_leader() {
             // That answer has gone to the member's address, so a disk that is elsewhere does not learn where the leader is.
             if let Some(leader) = shared.leader()
                 && known.is_some_and(|member| member.address != address)
             {
-                shared.send(leader, PeerMessage::Members { members: vec![(from.id, address)] });
+                shared.send(leader, NodeMessage::Members { members: vec![(from.id, address)] });
             }
             return;
         }
@@ -240,7 +240,7 @@ impl Membership {
         };
 
         if let Some(reason) = rejection {
-            shared.send(from.id, PeerMessage::NotAdmitted { reason });
+            shared.send(from.id, NodeMessage::NotAdmitted { reason });
         }
     }
 
@@ -276,7 +276,7 @@ impl Membership {
             && shared.is_leader()
             && let Some(reason) = self.replace(shared, id, old, new)
         {
-            shared.send(id, PeerMessage::NotAdmitted { reason });
+            shared.send(id, NodeMessage::NotAdmitted { reason });
         }
     }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use raft_core::{Instant, NodeId};
 
-use crate::messages::extension::Extension;
+use crate::messages::node::NodeMessage;
 use crate::messages::peer::MAX_PEER_FRAME_BYTES;
 use crate::replica::shared::Shared;
 
@@ -38,7 +38,7 @@ impl LargeReplies {
 
         let end = reply.len().min(offset + PART_BYTES);
         let is_last = end == reply.len();
-        shared.send(to, Extension::ReplyPart { id, offset, data: reply.slice(offset..end), is_last }.to_message());
+        shared.send(to, NodeMessage::ReplyPart { id, offset, data: reply.slice(offset..end), is_last });
 
         if !is_last {
             self.sending.insert(key, (reply, shared.now));
@@ -64,7 +64,7 @@ impl LargeReplies {
             return Some(reply.into());
         }
 
-        shared.send(from, Extension::NextPart { id, offset: reply.len() }.to_message());
+        shared.send(from, NodeMessage::NextPart { id, offset: reply.len() });
         self.receiving.insert(key, (reply, shared.now));
         None
     }

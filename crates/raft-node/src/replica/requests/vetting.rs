@@ -10,7 +10,7 @@ use raft_core::{Instant, NodeId};
 use serde::{Deserialize, Serialize};
 
 use crate::messages::answer::Answer;
-use crate::messages::extension::Extension;
+use crate::messages::node::NodeMessage;
 use crate::replica::shared::Shared;
 use crate::replica::shared::pending::RequestId;
 
@@ -121,7 +121,7 @@ impl Vetting {
 impl Question {
     fn send(&mut self, shared: &mut Shared, id: u64, earlier: &BTreeSet<NodeId>) {
         for member in earlier {
-            shared.send(*member, Extension::Vet { id, command: self.command.clone() }.to_message());
+            shared.send(*member, NodeMessage::Vet { id, command: self.command.clone() });
         }
         self.asked.clone_from(earlier);
 

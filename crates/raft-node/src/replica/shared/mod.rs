@@ -26,6 +26,7 @@ use self::pending::RequestId;
 use super::ReplicaConfig;
 use crate::disk::jobs::{DiskJob, MachineJob};
 use crate::messages::answer::{Answer, Failure, Leadership};
+use crate::messages::node::NodeMessage;
 use crate::messages::peer::PeerMessage;
 use crate::observe::counters::Counters;
 use crate::observe::event::NodeEvent;
@@ -69,7 +70,7 @@ pub(super) struct Shared {
     pub(super) is_log_on_disk: bool,
     pub(super) clock: ClusterClock,
     pub(super) counters: Counters,
-    pub(super) messages: Vec<(NodeId, PeerMessage)>,
+    pub(super) messages: Vec<(NodeId, NodeMessage)>,
     pub(super) disk_jobs: Vec<DiskJob>,
     pub(super) machine_jobs: Vec<MachineJob>,
     pub(super) answers: Vec<(RequestId, Answer)>,
@@ -251,11 +252,11 @@ impl Shared {
         self.answer(request, Answer::Failed(failure));
     }
 
-    pub(super) fn send(&mut self, to: NodeId, message: PeerMessage) {
+    pub(super) fn send(&mut self, to: NodeId, message: NodeMessage) {
         self.messages.push((to, message));
     }
 
-    pub(super) fn send_to_other_members(&mut self, message: &PeerMessage) {
+    pub(super) fn send_to_other_members(&mut self, message: &NodeMessage) {
         let Some(Formed { raft, .. }) = &self.formed else { return };
         let others = raft.configuration().members().map(|(peer, _)| peer).filter(|&peer| peer != raft.id());
         self.messages.extend(others.map(|peer| (peer, message.clone())));
@@ -289,7 +290,7 @@ impl Shared {
             messages.iter().for_each(|(to, message)| recorder.record(subject, Observation::Sent(*to, message)));
             recorder.advance(subject);
         });
-        messages
+        messages.into_iter().map(|(to, message)| (to, message.into_wire())).collect()
     }
 
     // --- steps of the protocol -----------------------------------------------------------------------------------
