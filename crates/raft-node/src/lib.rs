@@ -147,9 +147,9 @@ pub mod network {
 /// Serves clients on the node's own port, with a protocol of your own.
 pub mod service {
     pub use crate::messages::answer::{Answer, CopyCursor, StateCopy};
+    pub use crate::messages::replies::{ConnectionId, Replies};
     pub use crate::replica::{IMMEDIATELY, LogRead, LogReadDone, Replica};
     pub use crate::server::access::Access;
     pub use crate::server::caller::Caller;
-    pub use crate::server::handshake_rules::ConnectionId;
-    pub use crate::server::service::{NoClients, Replies, Service};
+    pub use crate::server::service::{NoClients, Service};
 }

@@ -28,6 +28,7 @@ pub use crate::service::{
 // For drivers that supply their own I/O, and for tools that read a stopped node's files.
 #[doc(hidden)]
 pub use crate::{
+    compat::replica::Outputs,
     disk::jobs::{DiskCompletion, DiskJob, SnapshotDone, SnapshotJob},
     disk::queue::DiskQueue,
     disk::snapshot_worker::{SnapshotWorker, restore_machine},
@@ -35,9 +36,7 @@ pub use crate::{
     machine::typed::EncodedReply,
     machine::{Need, check_covered},
     messages::peer::{FormationRecord, FormationState, ForwardRefusal, PeerMessage, PeerMessageError},
-    replica::{
-        CLAIM_WAIT, Claim, EntryId, Inquiry, LeadershipHold, LogCopy, Outputs, PeerIdentity, ReplicaConfig, claim_wait,
-    },
+    replica::{CLAIM_WAIT, Claim, EntryId, Inquiry, LeadershipHold, LogCopy, PeerIdentity, ReplicaConfig, claim_wait},
     server::Server,
     server::handshake_rules::HandshakeView,
     server::start::{Randomness, RecoveredServer},

@@ -1,20 +1,55 @@
 //! A replica with one method for each input and each setting.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use raft_core::{ClusterId, Entry, Instant, LogIndex, NodeId, PeerIdentity, Restored, Term};
 use raft_net::peer::SendError;
 use raft_net::{Announcement, LinkKind, Welcome};
 use raft_storage::{Formation, VotedDisks};
 
-use crate::disk::jobs::{DiskCompletion, SnapshotDone};
+use crate::disk::jobs::{DiskCompletion, DiskJob, SnapshotDone, SnapshotJob};
 use crate::error::StartError;
 use crate::machine::StateMachine;
 use crate::machine::feature_levels::FeatureLevels;
-use crate::messages::answer::CopyCursor;
+use crate::messages::answer::{Answer, CopyCursor};
 use crate::messages::peer::PeerMessage;
+use crate::observe::event::NodeEvent;
+use crate::replica::work::Work;
 use crate::replica::{
     Completion, Inquiry, LogReadDone, MemberRequest, NEVER, PeerEvent, Replica, ReplicaConfig, Request, Stored,
 };
+
+/// What a replica wants done, in order within each kind. The kinds are independent of each other.
+#[derive(Debug)]
+pub struct Outputs<M, W> {
+    /// The servers to have links to, and where to dial each: one address, or several separated by commas, to be tried
+    /// in turn. `None` if that has not changed. Links to others are closed.
+    pub peers: Option<BTreeMap<NodeId, String>>,
+    /// Messages to send. They may be lost.
+    pub messages: Vec<(NodeId, PeerMessage)>,
+    /// Jobs for the disk, to be done after all earlier ones.
+    pub jobs: Vec<DiskJob>,
+    /// Jobs for the snapshots' files, to be done after all earlier ones.
+    pub snapshot_jobs: Vec<SnapshotJob<M>>,
+    /// The answers to requests.
+    pub answers: Vec<(W, Answer)>,
+    /// Events for the log.
+    pub events: Vec<NodeEvent>,
+}
+
+impl<M, W> Default for Outputs<M, W> {
+    fn default() -> Self {
+        Self {
+            peers: None,
+            messages: Vec::new(),
+            jobs: Vec::new(),
+            snapshot_jobs: Vec::new(),
+            answers: Vec::new(),
+            events: Vec::new(),
+        }
+    }
+}
 
 /// Settings, for a program that drives a replica with its own I/O.
 impl<M: StateMachine, W> Replica<M, W> {
@@ -117,6 +152,22 @@ impl<M: StateMachine, W> Replica<M, W> {
 
 /// Events of the disk and the network, for such a program.
 impl<M: StateMachine, W> Replica<M, W> {
+    /// Makes batches of what has come in since the last call, and returns what is to be done. To be called until that
+    /// is nothing.
+    pub fn flush(&mut self, now: Instant) -> Outputs<M, W> {
+        let mut work = Work::none();
+        let answers = self.make_batches(now, &mut work);
+
+        Outputs {
+            peers: work.links,
+            messages: work.messages,
+            jobs: work.disk_jobs,
+            snapshot_jobs: work.snapshot_jobs,
+            answers,
+            events: work.events,
+        }
+    }
+
     /// Handles the result of a disk job.
     pub fn handle_disk(&mut self, now: Instant, done: DiskCompletion) {
         self.note_time(now);

@@ -13,13 +13,14 @@ use crate::disk::jobs::{DiskCompletion, DiskJob, SnapshotDone, SnapshotJob};
 use crate::error::StartError;
 use crate::machine::StateMachine;
 use crate::messages::peer::PeerMessage;
+use crate::messages::replies::{ConnectionId, Replies};
 use crate::observe::event::NodeEvent;
 use crate::replica::{Inquiry, PeerEvent, Replica, Settings};
 use crate::server::Server;
 use crate::server::caller::Caller;
 use crate::server::event::{ClientEvent, Event};
-use crate::server::handshake_rules::{ConnectionId, HandshakeView};
-use crate::server::service::{Replies, Service};
+use crate::server::handshake_rules::HandshakeView;
+use crate::server::service::Service;
 use crate::server::start::{Randomness, RecoveredServer};
 use crate::server::waiter::Waiter;
 

@@ -3,3 +3,4 @@
 pub(crate) mod answer;
 pub(crate) mod node;
 pub(crate) mod peer;
+pub(crate) mod replies;

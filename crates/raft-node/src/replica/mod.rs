@@ -1,11 +1,11 @@
 //! The node's logic without I/O: the protocol joined with the state machine and the requests of clients.
 //!
-//! Its server gives it the [`PeerEvent`]s, [`Request`]s and [`Completion`]s of `inputs`, and takes its [`Outputs`].
+//! Its server gives it the [`PeerEvent`]s, [`Request`]s and [`Completion`]s of `inputs`, and it fills the [`Work`] of `work`.
 //!
 //! Each topic is a module that owns its state and receives the state that all share (`shared`). Few topics call another:
 //! what concerns several is here, in `consequences` and in `applying`.
 //!
-//! Requests and messages are taken one by one. [`Replica::flush`] makes one batch of those that arrived together: one
+//! Requests and messages are taken one by one. [`Replica::make_batches`] makes one batch of those that arrived together: one
 //! AppendEntries per follower, one write, one read index.
 
 mod applying;
@@ -26,12 +26,12 @@ mod shared;
 mod snapshot;
 mod start;
 mod status;
+pub(crate) mod work;
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 pub use raft_core::PeerIdentity;
-use raft_core::{Input, Instant, LogIndex, NodeId, Raft};
+use raft_core::{Input, Instant, LogIndex, Raft};
 use raft_storage::VotedDisks;
 
 use self::applying::AnyRunner;
@@ -70,11 +70,11 @@ pub(crate) use self::shared::pending::{MAX_PENDING_READS, NEVER};
 use self::snapshot::Snapshots;
 pub(crate) use self::start::Stored;
 pub use self::status::{MemberStatus, Status};
-use crate::disk::jobs::{DiskCompletion, DiskJob, MachineJob, SnapshotDone, SnapshotJob};
+use self::work::Work;
+use crate::disk::jobs::{DiskCompletion, SnapshotDone, SnapshotJob};
 use crate::machine::{Need, StateMachine};
 use crate::messages::answer::{Answer, Failure};
-use crate::messages::peer::{PeerMessage, STATE_REPORTS_VERSION};
-use crate::observe::event::NodeEvent;
+use crate::messages::peer::STATE_REPORTS_VERSION;
 use crate::observe::recorder::{Observation, Recorder};
 
 /// How much work a slice of a command does ([`StateMachine::last_effort`]), and how much is read in one iteration of the
@@ -87,37 +87,6 @@ const APPLY_BUDGET: usize = 256;
 pub(crate) const REPLY_BYTES_PER_EFFORT: usize = 4 << 10;
 /// The wakeup time of work that is due now.
 pub const IMMEDIATELY: Instant = Instant(0);
-
-/// What a replica wants done, in order within each kind. The kinds are independent of each other.
-#[derive(Debug)]
-pub struct Outputs<M, W> {
-    /// The servers to have links to, and where to dial each: one address, or several separated by commas, to be tried
-    /// in turn. `None` if that has not changed. Links to others are closed.
-    pub peers: Option<BTreeMap<NodeId, String>>,
-    /// Messages to send. They may be lost.
-    pub messages: Vec<(NodeId, PeerMessage)>,
-    /// Jobs for the disk, to be done after all earlier ones.
-    pub jobs: Vec<DiskJob>,
-    /// Jobs for the snapshots' files, to be done after all earlier ones.
-    pub snapshot_jobs: Vec<SnapshotJob<M>>,
-    /// The answers to requests.
-    pub answers: Vec<(W, Answer)>,
-    /// Events for the log.
-    pub events: Vec<NodeEvent>,
-}
-
-impl<M, W> Default for Outputs<M, W> {
-    fn default() -> Self {
-        Self {
-            peers: None,
-            messages: Vec::new(),
-            jobs: Vec::new(),
-            snapshot_jobs: Vec::new(),
-            answers: Vec::new(),
-            events: Vec::new(),
-        }
-    }
-}
 
 /// The Raft protocol joined with the state machine and the pending requests. Unlike a [`Node`](crate::Node) it does no I/O, and
 /// unlike a [`Service`](crate::Service) it knows nothing of the clients' protocol.
@@ -264,9 +233,8 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.apply_budget = APPLY_BUDGET;
     }
 
-    /// Makes batches of what has come in since the last call, and returns what is to be done. To be called until that
-    /// is nothing.
-    pub fn flush(&mut self, now: Instant) -> Outputs<M, W> {
+    /// Makes batches of what has come in since the last call, and adds them to `work`. Returns the answers to requests.
+    pub(crate) fn make_batches(&mut self, now: Instant, work: &mut Work<M>) -> Vec<(W, Answer)> {
         self.shared.now = now;
         let has_leader = self.shared.leader().is_some();
         self.shared.clock.advance(now, has_leader);
@@ -306,21 +274,22 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.membership.log_state(&mut self.shared);
         self.answer_requests();
 
-        Outputs {
-            peers: self.membership.take_new_links(&self.shared),
-            messages: self.shared.take_messages(),
-            jobs: std::mem::take(&mut self.shared.disk_jobs),
-            snapshot_jobs: self.snapshots.take_jobs(),
-            answers: std::mem::take(&mut self.answers),
-            events: std::mem::take(&mut self.shared.events),
-        }
+        work.links = self.membership.take_new_links(&self.shared).or(work.links.take());
+        work.messages.extend(self.shared.take_messages());
+        work.disk_jobs.append(&mut self.shared.disk_jobs);
+        work.snapshot_jobs.extend(self.snapshots.take_jobs());
+        work.events.append(&mut self.shared.events);
+        std::mem::take(&mut self.answers)
+    }
+
+    /// Adds the rest of a round, after its last batches. Drivers of the released interface ask for inquiries themselves.
+    pub(crate) fn finish_round(&mut self, work: &mut Work<M>) {
+        work.inquiries = self.membership.take_inquiries();
+        work.machine_jobs = std::mem::take(&mut self.shared.machine_jobs);
+        work.mark = self.disk_promises.take_due_mark();
     }
 
     // --- jobs ----------------------------------------------------------------------------------------------------
-
-    pub(crate) fn take_machine_jobs(&mut self) -> Vec<MachineJob> {
-        std::mem::take(&mut self.shared.machine_jobs)
-    }
 
     pub(crate) fn handle_completion(&mut self, completion: Completion<M>) {
         match completion {

@@ -7,10 +7,9 @@ use super::access::Access;
 use super::postponed::ServiceCall;
 use super::service::Service;
 use super::waiter::Waiter;
-use super::work::Work;
 use crate::machine::StateMachine;
 use crate::messages::answer::{Answer, Failure};
-use crate::replica::Outputs;
+use crate::replica::work::Work;
 
 impl<M: StateMachine, S: Service<M>> Server<M, S> {
     /// Lets the replica and the service take turns, until neither has anything for the other.
@@ -18,12 +17,7 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
         let mut work = Work::none();
 
         loop {
-            let Outputs { peers, messages, jobs, snapshot_jobs, answers, events } = self.replica.flush(now);
-            work.links = peers.or(work.links);
-            append(&mut work.messages, messages);
-            append(&mut work.disk_jobs, jobs);
-            append(&mut work.snapshot_jobs, snapshot_jobs);
-            append(&mut work.events, events);
+            let answers = self.replica.make_batches(now, &mut work);
 
             // The service may follow an answer with another request.
             let mut has_answered = self.route_answers(now, answers);
@@ -139,14 +133,5 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
                 unreachable!("{waiter:?} has got the answer to another kind of request")
             }
         }
-    }
-}
-
-/// Mostly one of the two is empty, and nothing is copied.
-fn append<T>(to: &mut Vec<T>, more: Vec<T>) {
-    if to.is_empty() {
-        *to = more;
-    } else {
-        to.extend(more);
     }
 }

@@ -6,9 +6,9 @@ use raft_net::Frame;
 use tokio::sync::oneshot;
 
 use super::caller::Caller;
-use super::handshake_rules::ConnectionId;
 use super::waiter::Waiter;
 use crate::messages::answer::Failure;
+use crate::messages::replies::ConnectionId;
 use crate::replica::{Completion, PeerEvent, Request};
 
 /// Something that has happened to a server. `W` is the [`Service::Waiter`](crate::Service::Waiter) of its service.

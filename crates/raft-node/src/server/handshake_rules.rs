@@ -78,10 +78,6 @@ impl PeerEvent {
     }
 }
 
-/// Identifies a client's connection within one start of the server.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct ConnectionId(pub u64);
-
 /// The kinds of connections that an address accepts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Serves {

@@ -19,7 +19,6 @@ mod read_queue;
 pub(crate) mod service;
 pub(crate) mod start;
 pub(crate) mod waiter;
-pub(crate) mod work;
 
 use raft_core::Instant;
 
@@ -28,12 +27,13 @@ use self::event::Event;
 use self::handshake_rules::SharedView;
 use self::postponed::ServiceCall;
 use self::read_queue::ReadQueue;
-use self::service::{Replies, Service};
+use self::service::Service;
 use self::start::Randomness;
 use self::waiter::Waiter;
-use self::work::{Next, Search, Work};
 use crate::error::NodeError;
 use crate::machine::{Need, StateMachine};
+use crate::messages::replies::Replies;
+use crate::replica::work::{Next, Search, Work};
 use crate::replica::{IMMEDIATELY, Replica};
 
 /// A [`Replica`] joined with the [`Service`] for its clients: all of a [`Node`](crate::Node) except its I/O.
@@ -143,9 +143,7 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
         }
 
         let mut work = self.make_batches(now);
-        work.inquiries = self.replica.membership.take_inquiries();
-        work.machine_jobs = self.replica.take_machine_jobs();
-        work.mark = self.replica.disk_promises.take_due_mark();
+        self.replica.finish_round(&mut work);
 
         if work.is_empty() {
             self.settle(now);

@@ -5,10 +5,10 @@ use raft_core::Instant;
 use super::Server;
 use super::access::Access;
 use super::event::ClientEvent;
-use super::handshake_rules::ConnectionId;
 use super::service::Service;
 use crate::machine::StateMachine;
 use crate::messages::answer::Answer;
+use crate::messages::replies::ConnectionId;
 
 /// Their number is bounded by the requests that connections and the service may have in progress.
 #[derive(Debug)]

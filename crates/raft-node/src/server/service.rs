@@ -5,9 +5,9 @@ use raft_net::Frame;
 
 use super::access::Access;
 use super::caller::Caller;
-use super::handshake_rules::ConnectionId;
 use crate::machine::StateMachine;
 use crate::messages::answer::Answer;
+use crate::messages::replies::{ConnectionId, Replies};
 
 /// The protocol of a server's network clients: it turns their frames into requests to the node, and the answers into
 /// response frames. A program that uses only the [`Handle`](crate::Handle) of its node needs none ([`NoClients`]).
@@ -95,16 +95,6 @@ pub trait Service<M: StateMachine>: Send + 'static {
     fn next_wakeup(&self) -> Option<Instant> {
         None
     }
-}
-
-/// What a service sends back to clients.
-#[derive(Debug, Default)]
-pub struct Replies {
-    /// Responses, in order. Frames of kind [`raft_net::FrameKind::Push`] precede the response to their request, and
-    /// each is reported once it is written ([`Service::handle_pushed`]).
-    pub frames: Vec<(ConnectionId, Frame)>,
-    /// Connections to close because of a protocol violation, with the reason.
-    pub closed: Vec<(ConnectionId, String)>,
 }
 
 /// No network clients: for a program that uses the node through its [`crate::Handle`] alone.

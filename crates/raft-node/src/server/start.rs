@@ -5,12 +5,13 @@ use raft_storage::{Corruption, Disk, RandomSource, Recovered, Storage, TornTail}
 
 use super::handshake_rules::{HandshakeView, SharedView};
 use super::read_queue::ReadQueue;
-use super::service::{Replies, Service};
+use super::service::Service;
 use super::{Life, SearchState, Server};
 use crate::disk::data_dir::{DataDir, LogPlace};
 use crate::disk::snapshot_worker::SnapshotWorker;
 use crate::error::StartError;
 use crate::machine::StateMachine;
+use crate::messages::replies::Replies;
 use crate::replica::{Replica, ReplicaConfig, Settings, Stored};
 
 /// The random values that a server draws. A simulator derives them from its seed.

@@ -19,7 +19,7 @@ use crate::machine::StateMachine;
 use crate::messages::answer::Answer;
 use crate::observe::event::NodeEvent;
 use crate::replica::Settings;
-use crate::server::work::Work;
+use crate::replica::work::Work;
 
 pub(super) struct Observer<M> {
     new_machine: NewMachine<M>,

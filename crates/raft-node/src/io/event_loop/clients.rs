@@ -8,9 +8,9 @@ use crate::io::logging::Subject;
 use crate::io::net::client_handle::ClientHandle;
 use crate::io::net::event::ClientReport;
 use crate::machine::StateMachine;
+use crate::messages::replies::{ConnectionId, Replies};
 use crate::server::event::{ClientEvent, Event};
-use crate::server::handshake_rules::ConnectionId;
-use crate::server::service::{Replies, Service};
+use crate::server::service::Service;
 
 /// A connected client.
 pub(in crate::io) struct Client {

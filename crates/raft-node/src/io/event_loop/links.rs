@@ -14,9 +14,9 @@ use crate::io::net::dial::{self, PeerDialer, PeerLinks};
 use crate::io::net::event::PeerReport;
 use crate::machine::StateMachine;
 use crate::messages::peer::PeerMessage;
+use crate::replica::work::Search;
 use crate::replica::{Inquiry, PeerEvent};
 use crate::server::service::Service;
-use crate::server::work::Search;
 
 /// All that this node dials.
 pub(in crate::io) struct Links {

@@ -36,13 +36,13 @@ use super::threads::JobQueues;
 use crate::error::NodeError;
 use crate::machine::StateMachine;
 use crate::messages::answer::Leadership;
+use crate::messages::replies::ConnectionId;
 use crate::observe::metrics::Metrics;
 use crate::replica::IMMEDIATELY;
+use crate::replica::work::{Next, Work};
 use crate::server::Server;
 use crate::server::event::Event;
-use crate::server::handshake_rules::ConnectionId;
 use crate::server::service::Service;
-use crate::server::work::{Next, Work};
 
 /// How long a stopped node waits for clients to read their last responses.
 const LAST_RESPONSES_LIMIT: Duration = Duration::from_secs(1);

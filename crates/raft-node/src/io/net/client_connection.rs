@@ -21,9 +21,9 @@ use super::context::AcceptContext;
 use super::event::ClientReport;
 use super::frame_reader::{IDLE_AFTER, KEPT_BYTES, Reader};
 use crate::io::logging::Subject;
+use crate::messages::replies::ConnectionId;
 use crate::server::caller::Caller;
 use crate::server::event::ClientEvent;
-use crate::server::handshake_rules::ConnectionId;
 
 /// The approximate size of one write.
 const WRITE_BYTES: usize = 64 << 10;

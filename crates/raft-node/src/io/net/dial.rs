@@ -14,8 +14,8 @@ use crate::io::logging::{Logger, Subject};
 use crate::io::os_random::draw_seed;
 use crate::messages::peer::MAX_PEER_FRAME_BYTES;
 use crate::replica::PeerEvent;
+use crate::replica::work::may_keep_links;
 use crate::server::handshake_rules::{HandshakeView, SharedView};
-use crate::server::work::may_keep_links;
 
 /// How often a joining node asks the addresses it was given.
 const INQUIRE_INTERVAL: Duration = Duration::from_secs(1);

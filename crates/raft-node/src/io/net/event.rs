@@ -1,10 +1,10 @@
 //! What the tasks of connections send to the event loop: events for the server, and what the loop needs besides.
 
 use super::client_handle::ClientHandle;
+use crate::messages::replies::ConnectionId;
 use crate::replica::PeerEvent;
 use crate::server::caller::Caller;
 use crate::server::event::ClientEvent;
-use crate::server::handshake_rules::ConnectionId;
 
 #[derive(Debug)]
 pub(crate) struct PeerReport {

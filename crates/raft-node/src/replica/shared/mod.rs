@@ -284,13 +284,20 @@ impl Shared {
     }
 
     /// Takes the messages that the driver sends now.
-    pub(super) fn take_messages(&mut self) -> Vec<(NodeId, PeerMessage)> {
-        let messages = std::mem::take(&mut self.messages);
-        self.with_running_recorder(|recorder, subject| {
-            messages.iter().for_each(|(to, message)| recorder.record(subject, Observation::Sent(*to, message)));
-            recorder.advance(subject);
-        });
-        messages.into_iter().map(|(to, message)| (to, message.into_wire())).collect()
+    pub(super) fn take_messages(&mut self) -> impl Iterator<Item = (NodeId, PeerMessage)> {
+        if self.recorder.is_running() {
+            let subject = Subject {
+                now: self.now,
+                raft: self.formed.as_ref().map(|formed| &*formed.raft),
+                applied: self.applied,
+            };
+            for (to, message) in &self.messages {
+                self.recorder.record(subject, Observation::Sent(*to, message));
+            }
+            self.recorder.advance(subject);
+        }
+
+        self.messages.drain(..).map(|(to, message)| (to, message.into_wire()))
     }
 
     // --- steps of the protocol -----------------------------------------------------------------------------------

@@ -4,9 +4,9 @@ use raft_core::{Instant, NodeId};
 
 use super::{EventOf, Program, Rig, Site, WaiterOf};
 use crate::replica::Request;
+use crate::replica::work::{Next, Search, Work};
 use crate::server::event::Event;
 use crate::server::waiter::Waiter;
-use crate::server::work::{Next, Search, Work};
 
 impl<P: Program> Rig<P> {
     /// Gives a running server an event. Those that come before the next [`Rig::flush`] are one batch.

@@ -34,14 +34,14 @@ use crate::disk::snapshot_worker::SnapshotWorker;
 use crate::error::NodeError;
 use crate::machine::StateMachine;
 use crate::messages::peer::LINK_VERSION;
+use crate::messages::replies::ConnectionId;
 use crate::observe::event::NodeEvent;
+use crate::replica::work::Work;
 use crate::replica::{LogRead, Replica, Settings};
 use crate::server::Server;
 use crate::server::event::Event;
-use crate::server::handshake_rules::ConnectionId;
 use crate::server::service::Service;
 use crate::server::waiter::Waiter;
-use crate::server::work::Work;
 
 /// What runs on the servers of a rig, and observes them.
 pub trait Program: Sized {

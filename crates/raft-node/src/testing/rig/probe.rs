@@ -5,9 +5,9 @@ use raft_net::Frame;
 
 use crate::machine::StateMachine;
 use crate::messages::answer::Answer;
+use crate::messages::replies::{ConnectionId, Replies};
 use crate::server::access::Access;
-use crate::server::handshake_rules::ConnectionId;
-use crate::server::service::{Replies, Service};
+use crate::server::service::Service;
 
 /// Collects answers. Requests are made with [`Rig::request`](super::Rig::request) and a number.
 #[derive(Debug, Default)]

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use raft_core::NodeId;
 use raft_storage::Mark;
 
-use super::service::Replies;
+use super::{Inquiry, LogRead};
 use crate::disk::jobs::{DiskJob, MachineJob, SnapshotJob};
 use crate::error::NodeError;
 use crate::messages::peer::PeerMessage;
+use crate::messages::replies::Replies;
 use crate::observe::event::NodeEvent;
-use crate::replica::{Inquiry, LogRead};
 
 /// One round of work. Each kind is done in its order, and the kinds are independent of each other. Messages should
 /// leave before the jobs begin, so that they travel while the disk works (§10.2.1).
@@ -72,7 +72,7 @@ pub enum Next {
 }
 
 impl<M> Work<M> {
-    pub(super) fn none() -> Self {
+    pub(crate) fn none() -> Self {
         Self {
             links: None,
             messages: Vec::new(),
