@@ -5,7 +5,7 @@ mod file_check;
 use std::fmt;
 use std::io::ErrorKind;
 
-use raft_core::{Entry, HardState, Incarnation, LogIndex, LogPosition, Payload, Snapshot, Write};
+use raft_core::{DiskId, Entry, HardState, Incarnation, LogIndex, LogPosition, Payload, Snapshot, Write};
 
 use self::file_check::Expected;
 pub use self::file_check::FileCheck;
@@ -313,6 +313,15 @@ impl<D: Disk> Storage<D> {
     /// # Panics
     /// If the entries do not follow the end of the log, which is a bug in the protocol.
     pub fn append(&mut self, writes: &[Write]) -> Result<(), WriteError> {
+        let hard_state = writes.iter().filter_map(|write| write.hard_state).next_back();
+        let voted_disk = hard_state.and_then(|hard_state| self.voted_disks.advance_to(hard_state.term));
+
+        self.append_with_vote(writes, voted_disk)
+    }
+
+    /// Like [`Storage::append`], for a caller that knows which disk the vote in the last hard state is for.
+    #[doc(hidden)]
+    pub fn append_with_vote(&mut self, writes: &[Write], voted_disk: Option<DiskId>) -> Result<(), WriteError> {
         for base in writes.iter().filter_map(|write| write.restart_after) {
             self.expected.require_snapshot(base.index);
         }
@@ -322,9 +331,7 @@ impl<D: Disk> Storage<D> {
             storage.raise_feature_level_for(writes)?;
             if let Some(hard_state) = writes.iter().rev().find_map(|write| write.hard_state) {
                 let had_floor = storage.hard_state.durable().hard_state.floor.is_some();
-                let voted_disk = hard_state.voted_for.and_then(|_| storage.voted_disks.of(hard_state.term));
-                storage.hard_state.write(hard_state, voted_disk)?;
-                storage.voted_disks.forget_before(hard_state.term);
+                storage.hard_state.write(hard_state, hard_state.voted_for.and(voted_disk))?;
                 if had_floor && hard_state.floor.is_none() {
                     storage.remove_salvaged_files()?;
                 }

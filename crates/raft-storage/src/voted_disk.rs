@@ -1,15 +1,15 @@
 //! The disk that a vote is for (rule 2).
 //!
 //! A [`HardState`](raft_core::HardState) identifies a candidate by its node ID only. Two processes may use the same ID,
-//! so the disk ID is persisted beside the vote. The server records it here when it grants the vote; the storage,
-//! perhaps on another thread, reads it when it writes the vote.
+//! so the disk ID is persisted beside the vote. A node passes it with the write. A program that drives a replica itself
+//! records it here, and the storage, perhaps on another thread, reads it when it writes the vote.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use raft_core::{DiskId, Term};
 
-/// The disks that the votes of a server are for, from the latest durable term on. Clones share them.
+/// The disks that the votes of a server are for, from the latest written term on. Clones share them.
 #[derive(Clone, Debug, Default)]
 pub struct VotedDisks(Arc<Mutex<BTreeMap<Term, DiskId>>>);
 
@@ -26,9 +26,12 @@ impl VotedDisks {
         self.lock().get(&term).copied()
     }
 
-    /// Removes the votes of terms before `term`, which is durable.
-    pub(crate) fn forget_before(&self, term: Term) {
+    /// The same for a vote that is about to be written. It removes the votes of earlier terms.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn advance_to(&self, term: Term) -> Option<DiskId> {
         self.lock().retain(|noted, _| *noted >= term);
+        self.of(term)
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<Term, DiskId>> {

@@ -10,3 +10,4 @@ pub(crate) mod paths;
 mod replica;
 #[cfg_attr(clippy, deprecated(note = "only for earlier programs; use `Server::start`, `step` and `drain`"))]
 mod server;
+mod votes;

@@ -8,6 +8,7 @@ use raft_net::peer::SendError;
 use raft_net::{Announcement, LinkKind, Welcome};
 use raft_storage::{Formation, VotedDisks};
 
+use super::votes::share_votes;
 use crate::disk::jobs::{DiskCompletion, DiskJob, SnapshotDone, SnapshotJob};
 use crate::error::StartError;
 use crate::machine::StateMachine;
@@ -77,7 +78,8 @@ impl<M: StateMachine, W> Replica<M, W> {
     /// Writes this server's votes with the disks in `voted_disks` ([`raft_storage::Storage::voted_disks`]). Without it
     /// a server that restarts in a term in which it has voted denies all further votes of that term.
     pub fn share_voted_disks(&mut self, voted_disks: VotedDisks) {
-        self.use_voted_disks(voted_disks);
+        self.restore_voted_disk(&voted_disks);
+        self.voted_disks = Some(voted_disks);
     }
 
     /// Notes the size of the snapshot that this server started from.
@@ -161,7 +163,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         Outputs {
             peers: work.links,
             messages: work.messages,
-            jobs: work.disk_jobs,
+            jobs: share_votes(work.disk_jobs, self.voted_disks.as_ref()),
             snapshot_jobs: work.snapshot_jobs,
             answers,
             events: work.events,

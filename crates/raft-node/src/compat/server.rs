@@ -7,6 +7,7 @@ use raft_net::peer::SendError;
 use raft_net::{Announcement, Frame, LinkKind, Welcome};
 use raft_storage::Disk;
 
+use super::votes::share_votes;
 use crate::config::NodeConfig;
 use crate::disk::data_dir::{DataDir, LogPlace};
 use crate::disk::jobs::{DiskCompletion, DiskJob, SnapshotDone, SnapshotJob};
@@ -132,6 +133,7 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
         let mut recovered = Self::start(settings, directory, service, Randomness { seed, ids }, Instant::default())?;
 
         recovered.server.replica.membership.skip_inquiries(true);
+        recovered.server.replica.voted_disks = Some(recovered.storage.voted_disks());
         Ok(recovered)
     }
 
@@ -293,7 +295,7 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
         Actions {
             peers: work.links,
             messages: work.messages,
-            jobs: work.disk_jobs,
+            jobs: share_votes(work.disk_jobs, self.replica.voted_disks.as_ref()),
             snapshot_jobs: work.snapshot_jobs,
             replies: work.replies,
             events: work.events,

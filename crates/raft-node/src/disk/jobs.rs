@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use raft_core::{Entry, LogIndex, LogPosition, Message, NodeId, Snapshot, Term, Write, WriteNumber};
+use raft_core::{DiskId, Entry, LogIndex, LogPosition, Message, NodeId, Snapshot, Term, Write, WriteNumber};
 use raft_storage::{Formation, ScrubOutcome, SnapshotPiece, SnapshotPlace};
 
 use crate::machine::any_typed::{ReadBack, Returned, Task};
@@ -31,6 +31,21 @@ pub enum DiskJob {
     },
     /// Read the small files again and repair them.
     CheckSmallFiles,
+}
+
+/// A [`DiskJob`], and what the released [`Write`] has no field for.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LogJob {
+    /// The job.
+    pub job: DiskJob,
+    /// The disk that the vote in its hard state is for.
+    pub voted_disk: Option<DiskId>,
+}
+
+impl From<DiskJob> for LogJob {
+    fn from(job: DiskJob) -> Self {
+        Self { job, voted_disk: None }
+    }
 }
 
 /// The result of a disk job, or a change of the disk's state.

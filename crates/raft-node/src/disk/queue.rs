@@ -2,15 +2,15 @@
 
 use std::collections::VecDeque;
 
-use raft_core::Write;
+use raft_core::{DiskId, Write};
 use raft_storage::{Disk, FileCheck, Storage, WriteError};
 
-use crate::disk::jobs::{DiskCompletion, DiskJob};
+use crate::disk::jobs::{DiskCompletion, DiskJob, LogJob};
 
 /// The jobs of one disk. Jobs that find no space wait here, in order, and hold up only the jobs behind them.
 #[derive(Debug)]
 pub struct DiskQueue {
-    waiting: VecDeque<DiskJob>,
+    waiting: VecDeque<LogJob>,
     is_full: bool,
     /// Why the disk became full, until the caller takes it.
     space_error: Option<String>,
@@ -45,10 +45,11 @@ impl DiskQueue {
     ///
     /// # Errors
     /// If the disk fails. Completed jobs are not reported either: the server must stop at once (rule 1).
-    pub fn run_jobs<D: Disk>(
+    #[doc(hidden)]
+    pub fn run<D: Disk>(
         &mut self,
         storage: &mut Storage<D>,
-        jobs: Vec<DiskJob>,
+        jobs: Vec<LogJob>,
     ) -> Result<Vec<DiskCompletion>, WriteError> {
         let is_blocked = !self.waiting.is_empty();
         self.waiting.extend(jobs);
@@ -125,13 +126,13 @@ impl DiskQueue {
         storage: &mut Storage<D>,
         done: &mut Vec<DiskCompletion>,
     ) -> Result<(), WriteError> {
-        while let Some(job) = self.waiting.pop_front() {
+        while let Some(LogJob { job, voted_disk }) = self.waiting.pop_front() {
             match job {
-                DiskJob::Write(write) => self.append(storage, write, done)?,
+                DiskJob::Write(write) => self.append(storage, write, voted_disk, done)?,
                 DiskJob::Formation(formation) => match storage.write_formation(formation.clone()) {
                     Ok(()) => done.push(DiskCompletion::FormationSynced),
                     Err(error) => {
-                        self.waiting.push_front(DiskJob::Formation(formation));
+                        self.waiting.push_front(DiskJob::Formation(formation).into());
                         return Err(error);
                     }
                 },
@@ -158,20 +159,29 @@ impl DiskQueue {
         &mut self,
         storage: &mut Storage<D>,
         first: Write,
+        mut voted_disk: Option<DiskId>,
         done: &mut Vec<DiskCompletion>,
     ) -> Result<(), WriteError> {
         let mut number = first.number;
         let mut batch = vec![first];
-        while let Some(DiskJob::Write(write)) = self.waiting.pop_front_if(|job| matches!(job, DiskJob::Write(_))) {
+        let is_write = |next: &mut LogJob| matches!(next.job, DiskJob::Write(_));
+        while let Some(LogJob { job: DiskJob::Write(write), voted_disk: disk }) = self.waiting.pop_front_if(is_write) {
+            // Only the last hard state of a batch is written.
+            if write.hard_state.is_some() {
+                voted_disk = disk;
+            }
             number = write.number;
             batch.push(write);
         }
 
         // One sync serves the whole batch, and the number of its last write confirms the earlier ones too.
-        let appended = storage.append(&batch);
-        match appended {
-            Ok(()) => done.push(DiskCompletion::Persisted(number)),
-            Err(_) => batch.into_iter().rev().for_each(|write| self.waiting.push_front(DiskJob::Write(write))),
+        let appended = storage.append_with_vote(&batch, voted_disk);
+        if appended.is_ok() {
+            done.push(DiskCompletion::Persisted(number));
+        } else {
+            for write in batch.into_iter().rev() {
+                self.waiting.push_front(LogJob { job: DiskJob::Write(write), voted_disk });
+            }
         }
         appended
     }
@@ -180,7 +190,7 @@ impl DiskQueue {
     /// what it discards.
     fn compact<D: Disk>(&mut self, storage: &mut Storage<D>) -> Result<(), WriteError> {
         let mut through = None;
-        self.waiting.retain(|job| match job {
+        self.waiting.retain(|waiting| match &waiting.job {
             DiskJob::Compact { through: index } => {
                 through = through.max(Some(*index));
                 false

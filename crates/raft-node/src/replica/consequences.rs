@@ -4,7 +4,7 @@ use raft_core::{Effect, Message, NodeId, Raft, Term, Write};
 
 use super::Replica;
 use super::shared::{Consequence, LeadershipState};
-use crate::disk::jobs::{DiskJob, SnapshotJob};
+use crate::disk::jobs::{DiskJob, LogJob, SnapshotJob};
 use crate::machine::StateMachine;
 use crate::messages::node::NodeMessage;
 use crate::observe::event::NodeEvent;
@@ -27,7 +27,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         let shared = &mut self.shared;
         match effect {
             Effect::Send { to, message } => self.send(to, message),
-            Effect::Write(write) => self.write(term, write),
+            Effect::Write(write) => self.write(write),
             // The runner of a durable machine finds the follower an export.
             Effect::SendSnapshot { last, .. } if !self.snapshots.has_data(last) => {}
             Effect::SendSnapshot { to, term, last, offset, max_bytes } => {
@@ -47,7 +47,7 @@ impl<M: StateMachine, W> Replica<M, W> {
                 self.scrubbing.continue_now(self.shared.now);
                 self.snapshots.check(last);
             }
-            Effect::Compacted { through } => shared.disk_jobs.push(DiskJob::Compact { through }),
+            Effect::Compacted { through } => shared.disk_jobs.push(DiskJob::Compact { through }.into()),
             Effect::ReadReady { id, index } => self.requests.reads.handle_index(id, index),
             Effect::ReadFailed { id, reason } => {
                 let waits_for_leader = self.requests.transfers.are_requests_waiting();
@@ -94,17 +94,11 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.shared.events.push(NodeEvent::Protocol { term, effect });
     }
 
-    fn write(&mut self, term: Term, write: Write) {
+    fn write(&mut self, write: Write) {
         self.shared.counters.writes_issued += 1;
 
-        // The storage looks up there which disk the vote is for.
-        if write.hard_state.is_some()
-            && let (Some(voted_disks), Some(disk)) = (&self.voted_disks, self.shared.raft().and_then(Raft::voted_disk))
-        {
-            voted_disks.note(term, disk);
-        }
-
-        self.shared.disk_jobs.push(DiskJob::Write(write));
+        let voted_disk = self.shared.raft().and_then(Raft::voted_disk);
+        self.shared.disk_jobs.push(LogJob { job: DiskJob::Write(write), voted_disk });
     }
 
     fn send(&mut self, to: NodeId, message: Message) {

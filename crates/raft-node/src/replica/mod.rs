@@ -120,8 +120,8 @@ pub struct Replica<M: StateMachine, W> {
     health: Health,
     pub(crate) disk_promises: DiskPromises,
     history: History,
-    /// Tells the storage which disks this server's votes are for.
-    voted_disks: Option<VotedDisks>,
+    /// Only for drivers of the released interface, whose jobs cannot name the disk that a vote is for.
+    pub(crate) voted_disks: Option<VotedDisks>,
     /// How much more work may be applied in this iteration.
     apply_budget: usize,
     /// Measures how long commands take. A simulation has none, as its commands take no time.

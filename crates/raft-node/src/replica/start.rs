@@ -166,15 +166,13 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.priorities.own = priority;
     }
 
-    /// Restores which disk the vote of this term was for, and lets the storage record that for later votes.
-    pub(crate) fn use_voted_disks(&mut self, voted_disks: VotedDisks) {
+    /// Restores which disk the vote of this term was for.
+    pub(crate) fn restore_voted_disk(&mut self, voted_disks: &VotedDisks) {
         if let Some(Formed { raft, .. }) = &mut self.shared.formed
             && let Some(disk) = voted_disks.of(raft.term())
         {
             raft.restore_voted_disk(disk);
         }
-
-        self.voted_disks = Some(voted_disks);
     }
 
     /// Notes the size of the snapshot that this server started from.

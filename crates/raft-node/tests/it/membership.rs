@@ -285,6 +285,16 @@ fn leader_stays_until_two_lost_disks_are_replaced() {
 }
 
 #[test]
+fn a_vote_names_its_candidates_disk_after_a_restart() {
+    let mut cluster = Cluster::formed(2, 7);
+    let (leader, follower) = (cluster.leader(), cluster.follower());
+
+    cluster.crash(follower);
+    cluster.start(follower);
+    assert_eq!(cluster.replica(follower).raft().unwrap().voted_disk(), Some(cluster.disk_id(leader)));
+}
+
+#[test]
 fn disk_does_not_replace_a_member_that_is_alive() {
     let mut cluster = Cluster::formed(3, 7);
     let (leader, follower) = (cluster.leader(), cluster.follower());

@@ -10,8 +10,9 @@ use raft_node::{
     Actions, Answer, DiskQueue, Failure, MemberRequest, NodeConfig, PeerIdentity, Randomness, RecoveredServer, Server,
     Serves, Waiter,
 };
-use raft_storage::{MIN_SEGMENT_BYTES, MemDisk, Options};
+use raft_storage::{MIN_SEGMENT_BYTES, MemDisk, Options, Storage};
 
+use crate::cluster::n;
 use crate::machine::{List, command};
 
 const CLUSTER: u128 = 77;
@@ -19,20 +20,23 @@ const NEVER: Instant = Instant(u64::MAX);
 
 struct Driver {
     nodes: Vec<RecoveredServer<MemDisk, List, Probe>>,
+    disks: Vec<MemDisk>,
     now: Instant,
 }
 
 impl Driver {
     fn start(count: usize) -> Self {
         let addresses: Vec<String> = (1..=count).map(|id| format!("host{id}:1")).collect();
-        let mut driver = Self { nodes: Vec::new(), now: Instant(0) };
+        let mut driver = Self { nodes: Vec::new(), disks: Vec::new(), now: Instant(0) };
 
         for id in 1..=count as u64 {
             let mut config = NodeConfig::member(id, &addresses, "").unwrap();
             config.segment_size_bytes = MIN_SEGMENT_BYTES;
 
             let randomness = Randomness { seed: id, ids: Options::new(config.id).random };
-            let recovered = Server::recover(&config, MemDisk::new(), randomness, List::default(), Probe::default());
+            let disk = MemDisk::new();
+            driver.disks.push(disk.clone());
+            let recovered = Server::recover(&config, disk, randomness, List::default(), Probe::default());
             driver.nodes.push(recovered.unwrap());
         }
 
@@ -114,6 +118,21 @@ fn its_cluster_forms_with_the_drawn_id_and_replicates() {
     for node in &driver.nodes {
         assert_eq!(node.server.replica().cluster(), Some(ClusterId(CLUSTER)));
         assert_eq!(node.server.replica().machine().numbers, [5]);
+    }
+}
+
+#[test]
+fn its_votes_are_stored_with_the_disk_of_their_candidate() {
+    let mut driver = Driver::start(2);
+    driver.run_for_ms(1_000);
+    let raft = driver.leader().replica().raft().unwrap();
+    let (leader, term) = (raft.id(), raft.term());
+    let leader_disk = driver.identity(leader.as_u64() as usize - 1).disk;
+
+    drop(driver.nodes);
+    for (id, disk) in (1..).zip(driver.disks) {
+        let (storage, _) = Storage::open(disk, Options::new(n(id))).unwrap();
+        assert_eq!(storage.voted_disks().of(term), Some(leader_disk));
     }
 }
 

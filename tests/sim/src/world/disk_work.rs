@@ -1,6 +1,6 @@
 //! The work of disks: jobs for the log and for snapshots, side by side, each in order; and reads of the log.
 
-use raft_node::driver::Completion;
+use raft_node::driver::{Completion, LogJob};
 use raft_node::testing::guards::Guard;
 use raft_node::{DiskCompletion, DiskJob, LogRead, NodeError};
 use raft_storage::WriteError;
@@ -54,7 +54,7 @@ impl World {
         let Some(jobs) = process.working.take() else { return };
         process.disk_rounds += 1;
         let round = process.disk_rounds;
-        let done = process.queue.run_jobs(&mut process.storage, jobs);
+        let done = process.queue.run(&mut process.storage, jobs);
         if self.disk_says(node, done) {
             self.schedule(now + DISK_IDLE, Event::DiskIdle { node, process: number, round });
             if let Some(mut process) = self.node_mut(node).process.take() {
@@ -144,7 +144,7 @@ impl World {
             // The result is lost.
             let snapshot_job = process.snapshot_jobs.pop_front().filter(|_| snapshots_first);
             drop(snapshot_job.map(|job| process.snapshots.work(job)));
-            let _ = process.queue.run_jobs(&mut process.storage, jobs);
+            let _ = process.queue.run(&mut process.storage, jobs);
             self.coverage.count(Count::CrashInWrite);
         }
         self.lose_power(node, restart_after);
@@ -222,7 +222,7 @@ impl World {
     }
 }
 
-fn entry_bytes(job: &DiskJob) -> u64 {
+fn entry_bytes(LogJob { job, .. }: &LogJob) -> u64 {
     let DiskJob::Write(write) = job else { return 0 };
     write.entries.iter().map(|entry| entry.size_bytes() as u64).sum()
 }

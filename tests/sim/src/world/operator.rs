@@ -197,7 +197,7 @@ impl World {
 
         let mut jobs = process.working.take().unwrap_or_default();
         jobs.append(&mut process.jobs);
-        if let Ok(done) = process.queue.run_jobs(&mut process.storage, jobs) {
+        if let Ok(done) = process.queue.run(&mut process.storage, jobs) {
             self.checkers.disks.done(node, &done, process.storage.formation());
             // The mark is optional.
             let _ = process.storage.mark_idle();

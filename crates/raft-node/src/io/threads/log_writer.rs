@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use raft_storage::{Disk, FileCheck, Storage, WriteError};
 use tokio::sync::mpsc;
 
-use crate::disk::jobs::{DiskCompletion, DiskJob};
+use crate::disk::jobs::{DiskCompletion, LogJob};
 use crate::disk::queue::DiskQueue;
 use crate::io::logging::{Logger, Subject};
 
@@ -36,7 +36,7 @@ const LAST_CHECKS_INTERVAL: Duration = Duration::from_millis(50);
 
 #[derive(Debug)]
 pub(crate) enum Order {
-    Job(DiskJob),
+    Job(LogJob),
     /// Check the directory now, and then until it is complete.
     CompleteFiles,
 }
@@ -117,7 +117,7 @@ fn work<D: Disk>(
                 }
 
                 is_marked = false;
-                queue.run_jobs(storage, batch)?
+                queue.run(storage, batch)?
             }
             Wakeup::Idle => {
                 is_marked = true;

@@ -156,6 +156,6 @@ pub(super) fn answer_unformed(shared: &mut Shared, to: NodeId, state: &Formation
 fn take_step(shared: &mut Shared, step: Step) {
     match step {
         Step::Wait => {}
-        Step::Write(record) => shared.disk_jobs.push(DiskJob::Formation(record)),
+        Step::Write(record) => shared.disk_jobs.push(DiskJob::Formation(record).into()),
     }
 }

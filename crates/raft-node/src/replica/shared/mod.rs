@@ -24,7 +24,7 @@ use self::hold::{Delayed, Holds};
 use self::lag::Lag;
 use self::pending::RequestId;
 use super::ReplicaConfig;
-use crate::disk::jobs::{DiskJob, MachineJob};
+use crate::disk::jobs::{LogJob, MachineJob};
 use crate::messages::answer::{Answer, Failure, Leadership};
 use crate::messages::node::NodeMessage;
 use crate::messages::peer::PeerMessage;
@@ -71,7 +71,7 @@ pub(super) struct Shared {
     pub(super) clock: ClusterClock,
     pub(super) counters: Counters,
     pub(super) messages: Vec<(NodeId, NodeMessage)>,
-    pub(super) disk_jobs: Vec<DiskJob>,
+    pub(super) disk_jobs: Vec<LogJob>,
     pub(super) machine_jobs: Vec<MachineJob>,
     pub(super) answers: Vec<(RequestId, Answer)>,
     pub(super) events: Vec<NodeEvent>,

@@ -27,7 +27,7 @@ use super::host::Host;
 pub use super::recording::Recording;
 use crate::config::NodeConfig;
 use crate::disk::data_dir::LogPlace;
-use crate::disk::jobs::{DiskCompletion, DiskJob, MachineDone, MachineJob, SnapshotDone, SnapshotJob};
+use crate::disk::jobs::{DiskCompletion, LogJob, MachineDone, MachineJob, SnapshotDone, SnapshotJob};
 use crate::disk::machine_worker::SnapshotFile;
 use crate::disk::queue::DiskQueue;
 use crate::disk::snapshot_worker::SnapshotWorker;
@@ -118,7 +118,7 @@ pub struct Running<P: Program> {
     /// What it has sent to its clients.
     pub frames: Vec<(ConnectionId, Frame)>,
     /// The disk jobs that have not begun.
-    pub jobs: Vec<DiskJob>,
+    pub jobs: Vec<LogJob>,
     /// Those that wait for space.
     pub queue: DiskQueue,
     /// Whether it has stopped on request. It stays, so that a test can examine it.

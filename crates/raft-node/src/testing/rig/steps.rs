@@ -97,7 +97,7 @@ impl<P: Program> Rig<P> {
     fn run_disk_jobs(&mut self, id: NodeId) -> Result<(), NodeError> {
         let running = self.running_mut(id);
         let jobs = std::mem::take(&mut running.jobs);
-        running.done.extend(running.queue.run_jobs(&mut running.storage, jobs)?);
+        running.done.extend(running.queue.run(&mut running.storage, jobs)?);
         Ok(())
     }
 
