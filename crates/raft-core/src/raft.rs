@@ -1,11 +1,11 @@
 //! The protocol's state machine: takes an input, dispatches it by role, and changes role in one place.
 
+mod driver_calls;
 mod eviction;
 mod messages;
 mod status;
 
 use alloc::vec::Vec;
-use core::ops::Range;
 
 use bytes::Bytes;
 
@@ -17,11 +17,10 @@ use crate::invariants::Observation;
 use crate::links::PeerIdentity;
 use crate::membership::member_change::{ChangeRefusal, MemberChange};
 use crate::message::ReadId;
-use crate::progress::Handicap;
 use crate::reason::{ProposalRefusal, ReadFailure, Reason, RoleName, TransferFailure};
 use crate::role::{Candidate, Next, PreCandidate, Role};
 use crate::shared::Shared;
-use crate::types::{DiskId, Instant, LogPosition, NodeId};
+use crate::types::{Instant, NodeId};
 use crate::{
     commit, election, heartbeat, invariants, lease, membership_change, reads, recovery, replication, snapshot, transfer,
 };
@@ -72,59 +71,6 @@ impl Raft {
         self.step_with(now, effects, |raft| ((), raft.handle(input)));
     }
 
-    /// Raises the cluster's feature level if this server is the leader and no membership change is in progress: later
-    /// entries may use the features of `level`. The caller makes sure that all members support it, and retries if it is
-    /// rejected.
-    ///
-    /// # Errors
-    /// Why it cannot be raised now.
-    pub fn raise_feature_level(
-        &mut self,
-        now: Instant,
-        level: u32,
-        effects: &mut Vec<Effect>,
-    ) -> Result<(), ChangeRefusal> {
-        self.step_with(now, effects, |raft| {
-            let refusal = ChangeRefusal::NotLeader { leader: raft.leader() };
-            let raised = match &mut raft.role {
-                Role::Leader(leader) => membership_change::raise_feature_level(&mut raft.shared, leader, level),
-                Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => Err(refusal),
-            };
-            (raised, Next::Stay)
-        })
-    }
-
-    /// Reports that the chunk of an [`Effect::SendSnapshot`] has the bytes in `sent`, and is not the last one. The leader
-    /// then sends the next chunk without waiting for the reply, up to sixteen. Without these reports one chunk travels
-    /// per round trip, which is all that a follower of version 0.1.3 or earlier accepts.
-    pub fn note_chunk_sent(
-        &mut self,
-        now: Instant,
-        to: NodeId,
-        last: LogPosition,
-        sent: Range<u64>,
-        effects: &mut Vec<Effect>,
-    ) {
-        self.step_with(now, effects, |Self { shared, role }| {
-            if let Role::Leader(leader) = role {
-                snapshot::handle_chunk_sent(shared, leader, to, last, sent);
-            }
-            ((), Next::Stay)
-        });
-    }
-
-    /// Sends `follower` the latest snapshot instead of an earlier one that it waits for. For a driver that writes the data of a
-    /// snapshot only when it is needed.
-    #[doc(hidden)]
-    pub fn send_latest_snapshot(&mut self, now: Instant, follower: NodeId, effects: &mut Vec<Effect>) {
-        self.step_with(now, effects, |Self { shared, role }| {
-            if let Role::Leader(leader) = role {
-                snapshot::send_latest(shared, leader, follower);
-            }
-            ((), Next::Stay)
-        });
-    }
-
     fn step_with<T>(
         &mut self,
         now: Instant,
@@ -147,30 +93,6 @@ impl Raft {
         }
 
         outcome
-    }
-
-    /// Messages to `process.id` now reach this process: the handshake of its link is done. A vote then goes only to the
-    /// process that requested it, and a leader's messages only to the disk that the configuration names; messages for
-    /// another process are dropped (rule 2). A driver whose links may reach two processes with the same ID must call
-    /// this before [`Input::Reachable`].
-    pub fn note_link(&mut self, process: PeerIdentity) {
-        self.shared.links.note(process);
-    }
-
-    /// Sets the handicap of each follower as a transfer target.
-    #[doc(hidden)]
-    pub fn note_handicaps(&mut self, handicap_of: impl Fn(NodeId) -> Handicap) {
-        let Role::Leader(leader) = &mut self.role else { return };
-
-        for (&id, progress) in &mut leader.progress {
-            progress.handicap = handicap_of(id);
-        }
-    }
-
-    /// Restores [`Raft::voted_disk`] for the vote in [`Restored::hard_state`]. Without it, a server that has voted
-    /// grants no further vote in that term, not even to the same candidate.
-    pub fn restore_voted_disk(&mut self, disk: DiskId) {
-        self.shared.restore_voted_disk(disk);
     }
 
     /// When [`Input::Tick`] is due.

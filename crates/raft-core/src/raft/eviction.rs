@@ -12,10 +12,9 @@ use alloc::vec::Vec;
 
 use super::Raft;
 use crate::config::{Config, Restored, StartError};
-use crate::effect::Effect;
 use crate::entry::{Entry, Snapshot};
 use crate::progress::{Progress, ProgressState};
-use crate::role::{Next, Role};
+use crate::role::Role;
 use crate::shared::Shared;
 use crate::types::{ClusterTime, Instant, LogIndex, NodeId};
 use crate::{replication, snapshot};
@@ -36,14 +35,6 @@ impl Raft {
         Self::start(config, restored, outline, now)
     }
 
-    /// Evicts the oldest entries up to `through` until the log in memory has at most `kept_bytes`. Entries that are not
-    /// committed or not durable stay.
-    pub fn evict(&mut self, through: LogIndex, kept_bytes: usize) {
-        let shared = &mut self.shared;
-        let through = through.min(shared.commit_index()).min(shared.durability.durable_index());
-        shared.log.evict(through, kept_bytes);
-    }
-
     /// The followers that wait for an evicted entry, each with its index. Read entries from there on, and pass them to
     /// [`Raft::send_evicted`].
     pub fn evicted_wanted(&self) -> impl Iterator<Item = (NodeId, LogIndex)> {
@@ -54,28 +45,6 @@ impl Raft {
 
         let waiting = followers.into_iter().flatten().filter(|(_, progress)| waits_for_evicted(&self.shared, progress));
         waiting.map(|(peer, progress)| (*peer, progress.next))
-    }
-
-    /// Sends a follower consecutive entries that were read from the disk, as far as it still waits for them.
-    pub fn send_evicted(&mut self, now: Instant, to: NodeId, entries: Vec<Entry>, effects: &mut Vec<Effect>) {
-        self.step_with(now, effects, |Self { shared, role }| {
-            if let Role::Leader(leader) = role
-                && let Some(progress) = leader.progress.get_mut(&to)
-            {
-                send(shared, to, progress, entries);
-                replication::send_entries(shared, &mut leader.rate_limiter, to, progress);
-            }
-            ((), Next::Stay)
-        });
-    }
-
-    /// Discards all entries that the latest snapshot includes, without the usual tail, because the disk cannot read them.
-    /// Followers that need one are sent the snapshot. The caller needs none of them for its state machine.
-    pub fn discard_snapshotted(&mut self, now: Instant, effects: &mut Vec<Effect>) {
-        self.step_with(now, effects, |Self { shared, .. }| {
-            snapshot::compact(shared, shared.snapshot().map_or(LogIndex(0), |snapshot| snapshot.last.index));
-            ((), Next::Stay)
-        });
     }
 
     /// Like [`Raft::describe_snapshot`], also for an entry that is evicted. `stamp` is that entry's.
@@ -91,7 +60,7 @@ fn waits_for_evicted(shared: &Shared, progress: &Progress) -> bool {
     has_room && shared.log.is_evicted(progress.next)
 }
 
-fn send(shared: &mut Shared, to: NodeId, progress: &mut Progress, entries: Vec<Entry>) {
+pub(super) fn send(shared: &mut Shared, to: NodeId, progress: &mut Progress, entries: Vec<Entry>) {
     let first = progress.next;
     let mut entries = entries.into_iter().skip_while(|entry| entry.position.index < first).peekable();
 
