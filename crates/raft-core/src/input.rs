@@ -1,4 +1,4 @@
-//! The inputs of a server: only they change its state.
+//! The inputs of a server. Only they and the methods in `raft/driver_calls` change its state.
 
 use alloc::vec::Vec;
 

@@ -53,6 +53,7 @@
 //! | | disks that lose entries | `recovery`, `lost_entries` |
 //! | | entries that are on disk only | `raft/eviction` |
 //! | | flow control | `flow` |
+//! | | the methods besides `step` that change the state | `raft/driver_calls` |
 //!
 //! # Deviations and limits
 //! - The log is in memory, from where the latest snapshot allows it to begin.
