@@ -74,6 +74,20 @@ pub fn document(name: &str) -> String {
     std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
+/// The folder of each crate in `crates`, sorted.
+///
+/// # Panics
+/// If `crates` cannot be read.
+pub fn crate_folders() -> Vec<PathBuf> {
+    let crates = workspace_root().join("crates");
+    let entries = std::fs::read_dir(&crates).unwrap_or_else(|error| panic!("{}: {error}", crates.display()));
+
+    let mut folders: Vec<_> = entries.map_while(Result::ok).map(|entry| entry.path()).collect();
+    folders.retain(|path| path.is_dir());
+    folders.sort();
+    folders
+}
+
 /// All Rust sources below `folder`.
 ///
 /// # Panics

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use raftd_local::cargo::workspace_root;
-use raftd_tests::workspace::sources;
+use raftd_tests::workspace::{crate_folders, sources};
 
 /// The requests in `kv-store`'s `v1/`, and the types for entries of one version in its `protocol/compat.rs`.
 const TYPES: [&str; 12] = [
@@ -60,7 +60,7 @@ const IMPORTERS: &[&str] = &[
 #[test]
 fn only_the_listed_files_name_the_requests_of_the_first_release() {
     let crates = workspace_root().join("crates");
-    let files = std::fs::read_dir(&crates).unwrap().flat_map(|folder| sources(&folder.unwrap().path().join("src")));
+    let files = crate_folders().into_iter().flat_map(|folder| sources(&folder.join("src")));
     let importers: BTreeSet<String> = files
         .filter(|file| !file.to_str().unwrap().ends_with("tests.rs"))
         .filter(|file| imports_them(file, &std::fs::read_to_string(file).unwrap()))

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use raftd_local::cargo::workspace_root;
-use raftd_tests::workspace::sources;
+use raftd_tests::workspace::{crate_folders, sources};
 
 /// Each module in a folder, and those beside it that it uses.
 type Imports = BTreeMap<String, BTreeSet<String>>;
@@ -12,9 +12,8 @@ type Imports = BTreeMap<String, BTreeSet<String>>;
 #[test]
 fn modules_import_each_other_in_one_direction() {
     let root = workspace_root();
-    let crates = std::fs::read_dir(root.join("crates")).unwrap().map(|entry| entry.unwrap().path());
     let others = ["xtask", "tests/sim", "tests/bench/load", "tests/model"].map(|path| root.join(path));
-    for package in crates.chain(others) {
+    for package in crate_folders().into_iter().chain(others) {
         let source = package.join("src");
         assert!(!imports(&source).is_empty(), "{} has modules", package.display());
         let files = sources(&source);

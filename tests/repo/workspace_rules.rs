@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use raftd_local::cargo::workspace_root;
-use raftd_tests::workspace::{Package, built_with, packages, sources};
+use raftd_tests::workspace::{Package, built_with, crate_folders, packages, sources};
 
 /// Packages that may depend on every other.
 const TESTS: &[&str] = &[
@@ -228,8 +228,7 @@ fn no_test_is_skipped_by_a_mere_message() {
 
 /// The folders of all crates but `mini-raftd`, which is only a program. Its README has tests of its own.
 fn libraries() -> impl Iterator<Item = PathBuf> {
-    let folders = std::fs::read_dir(workspace_root().join("crates")).unwrap().map(|entry| entry.unwrap().path());
-    folders.filter(|folder| !folder.ends_with("mini-raftd"))
+    crate_folders().into_iter().filter(|folder| !folder.ends_with("mini-raftd"))
 }
 
 /// The crate itself compiles them, or `tests` if they need a crate that it may not depend on.

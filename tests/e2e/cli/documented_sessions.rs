@@ -18,6 +18,7 @@ use raftd_local::skips::has_or_skips;
 use raftd_tests::Cluster;
 use raftd_tests::programs::programs;
 use raftd_tests::sessions::{self, Step, without_varying};
+use raftd_tests::workspace::crate_folders;
 
 /// The command that starts a local cluster. `local_cluster` compares its output.
 const LOCAL_CLUSTER: &str = "cargo xtask cluster";
@@ -45,7 +46,7 @@ fn pages() -> Vec<PathBuf> {
     let files = |folder: &str| std::fs::read_dir(root.join(folder)).unwrap().map(|entry| entry.unwrap().path());
     let manual = ["docs/guide", "docs/operate", "docs/reference", "docs/internals"].into_iter().flat_map(files);
     pages.extend(manual.filter(|path| path.extension().is_some_and(|extension| extension == "md")));
-    pages.extend(files("crates").map(|folder| folder.join("README.md")));
+    pages.extend(crate_folders().iter().map(|folder| folder.join("README.md")));
     pages.retain(|page| !page.ends_with(FIRST_PART) && !page.ends_with(LAST_PART));
     pages
 }
