@@ -6,9 +6,10 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use raftd_local::cargo::workspace_root;
-use raftd_tests::workspace::sources;
+use raftd_tests::workspace::{crate_folders, sources};
 
 const TOUR: &str = "docs/internals/reading-raft.md";
+const LIST_OF_CRATES: &str = "crates/README.md";
 const CORE: &str = "crates/raft-core/src";
 const SCRIPTS: &str = "crates/raft-core/tests/scripts";
 
@@ -270,13 +271,23 @@ fn the_pages_for_contributors_name_only_source_files_that_exist() {
     let root = workspace_root();
     let files = files(root);
     let mut unknown = Vec::new();
-    for path in files.iter().filter(|path| path.starts_with(root.join("docs/internals")) && is_markdown(path)) {
+    let is_for_contributors =
+        |path: &Path| path.starts_with(root.join("docs/internals")) || path == root.join(LIST_OF_CRATES);
+    for path in files.iter().filter(|path| is_for_contributors(path) && is_markdown(path)) {
         let page = Page::read(path);
         let named = page.code_spans().filter(|span| span.ends_with(".rs") && !span.contains(' '));
         let missing = named.filter(|name| !files.iter().any(|file| file.ends_with(name)));
         unknown.extend(missing.map(|name| format!("{}: {name}", path.display())));
     }
     assert_none(&unknown);
+}
+
+#[test]
+fn the_list_of_crates_links_every_crate() {
+    let links = Page::read(LIST_OF_CRATES).links();
+    for folder in crate_folders() {
+        assert!(links.iter().any(|link| folder.ends_with(link)), "{LIST_OF_CRATES} lacks {}", folder.display());
+    }
 }
 
 #[test]

@@ -42,7 +42,7 @@ fn needs_curl(step: &Step) -> bool {
 /// The pages for users.
 fn pages() -> Vec<PathBuf> {
     let root = workspace_root();
-    let mut pages = vec![root.join("README.md")];
+    let mut pages = vec![root.join("README.md"), root.join("crates/README.md")];
     let files = |folder: &str| std::fs::read_dir(root.join(folder)).unwrap().map(|entry| entry.unwrap().path());
     let manual = ["docs/guide", "docs/operate", "docs/reference", "docs/internals"].into_iter().flat_map(files);
     pages.extend(manual.filter(|path| path.extension().is_some_and(|extension| extension == "md")));
