@@ -56,7 +56,7 @@ use crate::protocol::{Reply, SessionHeader};
 
 /// What to do with a command that is not refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Admission {
+pub(crate) enum SessionCheck {
     /// Apply it, then [`Sessions::keep`] the reply.
     Fresh,
     /// It was applied before; return the same reply.
@@ -171,7 +171,7 @@ impl Sessions {
         sender: Sender,
         now: Stamp,
         reads: bool,
-    ) -> Result<Admission, Refusal> {
+    ) -> Result<SessionCheck, Refusal> {
         if header.birth > now.plus_ns(MAX_AHEAD_NS) {
             // No leader can have given this time. It would keep its session for long, and never look old afterwards.
             return Err(Refusal::SessionExpired);
@@ -204,7 +204,7 @@ impl Sessions {
         sender: Sender,
         now: Stamp,
         reads: bool,
-    ) -> Result<Admission, Refusal> {
+    ) -> Result<SessionCheck, Refusal> {
         let is_short = self.has_short_windows && header.sequence == SessionHeader::LAST_SEQUENCE;
         let window_ns = if is_short { ONLY_REQUEST_WINDOW_NS } else { SESSION_WINDOW_NS };
         if header.birth.plus_ns(window_ns) < now {
@@ -225,7 +225,7 @@ impl Sessions {
         Ok(admission)
     }
 
-    /// Keeps the reply to a request that was admitted as [`Admission::Fresh`] and applied.
+    /// Keeps the reply to a request that was admitted as [`SessionCheck::Fresh`] and applied.
     pub(crate) fn keep(&mut self, header: &SessionHeader, reply: &Reply) {
         let session = self.by_client.get_mut(&header.client).expect("admitting a request makes its session");
         let size_bytes = reply.size_bytes();
@@ -361,14 +361,14 @@ impl Session {
         now: Stamp,
         limits: &Limits,
         are_all_full: bool,
-    ) -> Result<Admission, Refusal> {
+    ) -> Result<SessionCheck, Refusal> {
         if header.sequence < self.lowest_unanswered {
             return Err(Refusal::AlreadyAnswered { sequence: header.sequence });
         }
 
         // A retry gets the reply of its first attempt, even after its deadline, so no write is applied twice.
         if let Some((_, kept)) = self.find(header.sequence).ok().and_then(|place| self.replies.get(place)) {
-            return Ok(Admission::Repeated(kept.reply.clone()));
+            return Ok(SessionCheck::Repeated(kept.reply.clone()));
         }
 
         if header.deadline < now {
@@ -381,7 +381,7 @@ impl Session {
             return Err(Refusal::Overloaded { what: Limit::KeptReplies });
         }
 
-        Ok(Admission::Fresh)
+        Ok(SessionCheck::Fresh)
     }
 }
 
@@ -396,8 +396,8 @@ mod tests {
             let header = SessionHeader { client, birth: Stamp(0), sequence, lowest_unanswered, deadline: Stamp(9) };
             let reply = Reply::from(Err(Refusal::AlreadyAnswered { sequence }));
             match sessions.admit(&header, Sender::Anybody, Stamp(1), false).unwrap() {
-                Admission::Fresh => sessions.keep(&header, &reply),
-                Admission::Repeated(kept) => assert_eq!(kept, reply),
+                SessionCheck::Fresh => sessions.keep(&header, &reply),
+                SessionCheck::Repeated(kept) => assert_eq!(kept, reply),
             }
             let replies = sessions.by_client[&client].replies();
             assert!(replies.iter().is_sorted_by(|(one, _), (other, _)| one < other));

@@ -127,7 +127,7 @@ pub use membership::configuration::{
 pub use membership::member_change::{ChangeRefusal, MemberChange};
 pub use message::{AppendResult, Body, Message, Poll, ReadId, ReadRound, Refusal, TransferReason, VoteDecision};
 #[doc(hidden)]
-pub use progress::Handicap;
+pub use progress::TargetHealth;
 pub use raft::Raft;
 pub use reason::{ProposalRefusal, ProtocolViolation, ReadFailure, Reason, RoleName, TransferFailure};
 pub use types::{ClusterId, ClusterTime, DiskId, HardState, Incarnation, Instant, LogIndex, LogPosition, NodeId, Term};

@@ -16,11 +16,11 @@ use crate::message::ReadRound;
 use crate::shared::Shared;
 use crate::types::{Instant, LogIndex};
 
-/// What speaks against a follower as the next leader, in ascending order. Only the driver knows that.
+/// How fit a follower is to be the next leader, from best to worst. Only the driver knows that.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Handicap {
-    /// Nothing.
-    None,
+pub enum TargetHealth {
+    /// Nothing speaks against it.
+    Sound,
     /// Its state machine is so far behind its log.
     Behind(Duration),
     /// It could accept no writes.
@@ -50,7 +50,7 @@ pub(crate) struct Progress {
     /// The losses of entries since it last acknowledged anything new (`link_health`).
     pub(crate) losses: Losses,
     /// As the driver has last reported it (`transfer`).
-    pub(crate) handicap: Handicap,
+    pub(crate) health: TargetHealth,
 }
 
 /// When entries to a follower were lost for the first time and for the last, if they were.
@@ -162,7 +162,7 @@ impl Progress {
             is_behind: false,
             uninformed_since: None,
             losses: Losses(None),
-            handicap: Handicap::None,
+            health: TargetHealth::Sound,
         }
     }
 

@@ -12,7 +12,7 @@ use crate::effect::Effect;
 use crate::lease;
 use crate::membership::configuration::Half;
 use crate::message::{Body, TransferReason};
-use crate::progress::{Handicap, Progress};
+use crate::progress::{Progress, TargetHealth};
 use crate::reason::TransferFailure;
 use crate::role::{Leader, Transfer};
 use crate::shared::Shared;
@@ -63,10 +63,10 @@ pub(crate) fn best_target_of(shared: &Shared, leader: &Leader, wanted: impl Fn(&
     let able = leader.progress.iter().filter(|(id, progress)| wanted(progress) && is_eligible_target(shared, **id));
 
     let best = able.max_by_key(|(_, progress)| {
-        let can_serve = progress.handicap < Handicap::DiskFull;
+        let can_serve = progress.health < TargetHealth::DiskFull;
         // A target whose log is far behind would not be elected in time, whatever its state.
         let keeps_up = progress.matched >= leader.catch_up.target.min(shared.commit_index());
-        (can_serve, keeps_up, Reverse(progress.handicap), progress.matched)
+        (can_serve, keeps_up, Reverse(progress.health), progress.matched)
     });
     best.map(|(&peer, _)| peer)
 }

@@ -38,9 +38,9 @@ impl Directory {
         let names = list(disk)?;
         // First, since nothing else is valid without it.
         let path = disk.describe(hard_state::FILE_NAME);
-        let is_renounced = names.iter().any(|name| name == crate::marks::RENOUNCED_NAME);
+        let is_discarded = names.iter().any(|name| name == crate::marks::DISCARDED_NAME);
         let lack =
-            if is_renounced { "it was outdated, so the node rejoins as a new disk" } else { "the file is missing" };
+            if is_discarded { "it was outdated, so the node rejoins as a new disk" } else { "the file is missing" };
         let slot = hard_state::read(disk)?.ok_or_else(|| corrupt(path.clone(), 0, lack))?;
         if slot.identity != identity {
             return Err(OpenError::ForeignFile { path, found: slot.identity, expected: identity });

@@ -120,7 +120,7 @@ pub use log::spares::Remover;
 pub use log::stream::LogStream;
 pub use log::writer::MIN_SEGMENT_BYTES;
 #[doc(hidden)]
-pub use marks::{Mark, renounce_identity};
+pub use marks::{Mark, discard_identity};
 pub use mem_disk::{MemDisk, Unsynced};
 #[doc(hidden)]
 pub use notices::Notices;

@@ -6,7 +6,7 @@ use crate::hard_state;
 use crate::small_file::{remove_file, sync_names};
 
 /// With this suffix, the hard state is removed with the other files that a repair has replaced.
-pub(crate) const RENOUNCED_NAME: &str = "hard-state.outdated.damaged";
+pub(crate) const DISCARDED_NAME: &str = "hard-state.outdated.damaged";
 
 /// Why a directory does not count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,9 +51,9 @@ impl Mark {
 ///
 /// # Errors
 /// If the disk fails.
-pub fn renounce_identity<D: Disk>(mut disk: D) -> Result<(), WriteError> {
+pub fn discard_identity<D: Disk>(mut disk: D) -> Result<(), WriteError> {
     let path = disk.describe(hard_state::FILE_NAME);
-    disk.rename(hard_state::FILE_NAME, RENOUNCED_NAME).map_err(cannot_write("rename", path))?;
+    disk.rename(hard_state::FILE_NAME, DISCARDED_NAME).map_err(cannot_write("rename", path))?;
     sync_names(&mut disk)
 }
 

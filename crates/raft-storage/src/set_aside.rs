@@ -11,7 +11,7 @@ use crate::error::{OpenError, cannot_use, cannot_write};
 use crate::log::fragment::Fragment;
 use crate::log::salvage::SalvagedLog;
 use crate::log::segment;
-use crate::marks::{Mark, RENOUNCED_NAME};
+use crate::marks::{DISCARDED_NAME, Mark};
 use crate::small_file::TEMPORARY_SUFFIX;
 use crate::snapshot::{self, DAMAGED_SUFFIX};
 use crate::{formation, hard_state, identity_file};
@@ -48,7 +48,7 @@ pub(crate) fn keep<D: Disk>(disk: &mut D, names: &[String], log: &SalvagedLog) -
 
 /// `None` for a file that no tool reads.
 fn name_in_folder<'a>(name: &'a str, names: &[String]) -> Option<&'a str> {
-    if name == RENOUNCED_NAME {
+    if name == DISCARDED_NAME {
         return (!names.iter().any(|name| name == hard_state::FILE_NAME)).then_some(hard_state::FILE_NAME);
     }
 

@@ -8,7 +8,7 @@ use super::KvStore;
 use crate::execute::{self, Begun, Task};
 use crate::model::{ANY_SIZE_LEVEL, Change, Identity, PasswordHash, Refusal, Right, SWEPT_KEYS_PER_COMMAND, Stamp};
 use crate::protocol::{AnyEnvelope, AnyWrite, LogEntry, Reply, SessionHeader, only_key};
-use crate::session::{Admission, Sender};
+use crate::session::{Sender, SessionCheck};
 use crate::v1::{self, Command, Effect, Outcome};
 
 /// A change of users or roles copies all of them. That takes about as long as visiting so many keys.
@@ -178,7 +178,7 @@ impl KvStore {
     /// A denial is about one attempt, and is not kept.
     fn apply_write(&mut self, identity: Identity, envelope: AnyEnvelope) -> Result<Step, Refusal> {
         let AnyEnvelope { session, principal: _, write } = envelope;
-        if let Admission::Repeated(kept) = self.admit(identity, &session, write.returns_keys())? {
+        if let SessionCheck::Repeated(kept) = self.admit(identity, &session, write.returns_keys())? {
             return Ok(Step::Done(kept));
         }
         self.auth.check_write(identity, &write, self.store.leases()).map_err(Refusal::Denied)?;
@@ -241,7 +241,7 @@ impl KvStore {
         session: &SessionHeader,
         change: &Change<PasswordHash>,
     ) -> Result<Reply, Refusal> {
-        if let Admission::Repeated(kept) = self.admit(identity, session, false)? {
+        if let SessionCheck::Repeated(kept) = self.admit(identity, session, false)? {
             return Ok(kept);
         }
 
@@ -260,7 +260,12 @@ impl KvStore {
         }
     }
 
-    fn admit(&mut self, identity: Identity, session: &SessionHeader, returns_keys: bool) -> Result<Admission, Refusal> {
+    fn admit(
+        &mut self,
+        identity: Identity,
+        session: &SessionHeader,
+        returns_keys: bool,
+    ) -> Result<SessionCheck, Refusal> {
         self.sessions.admit(session, self.sender(identity), self.latest_stamp, returns_keys)
     }
 

@@ -11,7 +11,7 @@ use crate::effect::Effect;
 use crate::entry::Entry;
 use crate::links::PeerIdentity;
 use crate::membership::member_change::ChangeRefusal;
-use crate::progress::Handicap;
+use crate::progress::TargetHealth;
 use crate::role::{Next, Role};
 use crate::types::{DiskId, Instant, LogIndex, LogPosition, NodeId};
 use crate::{membership_change, replication, snapshot};
@@ -84,13 +84,13 @@ impl Raft {
         self.shared.links.note(process);
     }
 
-    /// Sets the handicap of each follower as a transfer target.
+    /// Sets the health of each follower as a transfer target.
     #[doc(hidden)]
-    pub fn note_handicaps(&mut self, handicap_of: impl Fn(NodeId) -> Handicap) {
+    pub fn note_target_health(&mut self, health_of: impl Fn(NodeId) -> TargetHealth) {
         let Role::Leader(leader) = &mut self.role else { return };
 
         for (&id, progress) in &mut leader.progress {
-            progress.handicap = handicap_of(id);
+            progress.health = health_of(id);
         }
     }
 

@@ -8,7 +8,7 @@ use super::Raft;
 use crate::entry::Snapshot;
 use crate::log::Log;
 use crate::membership::configuration::Configuration;
-use crate::progress::Handicap;
+use crate::progress::TargetHealth;
 use crate::reason::RoleName;
 use crate::role::Role;
 use crate::types::{ClusterTime, DiskId, HardState, Instant, LogIndex, LogPosition, NodeId, Term};
@@ -202,12 +202,12 @@ impl Raft {
         transfer::best_target(&self.shared, leader)
     }
 
-    /// For a leader: what [`Raft::note_handicaps`] has said of a follower.
+    /// For a leader: what [`Raft::note_target_health`] has said of a follower.
     #[doc(hidden)]
     #[must_use]
-    pub fn handicap_of(&self, follower: NodeId) -> Option<Handicap> {
+    pub fn health_of(&self, follower: NodeId) -> Option<TargetHealth> {
         let Role::Leader(leader) = &self.role else { return None };
-        leader.progress.get(&follower).map(|progress| progress.handicap)
+        leader.progress.get(&follower).map(|progress| progress.health)
     }
 
     /// For a leader that transfers leadership: the target. Proposals are rejected meanwhile.

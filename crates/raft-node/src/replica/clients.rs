@@ -158,7 +158,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     fn refusal_to_copy(&self) -> Option<Failure> {
-        let is_in_doubt = self.is_quarantined() || self.disk_promises.is_silent();
+        let is_in_doubt = self.is_quarantined() || self.rollback_check.is_silent();
         if is_in_doubt { Some(Failure::NoLeader) } else { self.requests.refusal(&self.shared) }
     }
 
@@ -195,7 +195,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         deadline: Instant,
     ) -> Option<RequestId> {
         // A silent server may still take itself for the leader. Its own state stays readable, as it may be the only copy.
-        let is_silent = self.disk_promises.is_silent() || self.membership.is_in_copied_cluster();
+        let is_silent = self.rollback_check.is_silent() || self.membership.is_in_copied_cluster();
         let is_rescue = matches!(kind, Kind::Read | Kind::StateCopy);
         if self.is_contested() || (is_silent && !is_rescue) {
             self.reply(requester, Answer::Failed(Failure::NoLeader));

@@ -102,12 +102,12 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     fn send(&mut self, to: NodeId, message: Message) {
-        if self.disk_promises.is_silent() {
+        if self.rollback_check.is_silent() {
             return;
         }
 
-        let stored_by_leader = || self.disk_promises.stored_term(to);
-        let message = self.history.request_for_sample(&self.shared, &message, stored_by_leader).unwrap_or(message);
+        let stored_by_leader = || self.rollback_check.stored_term(to);
+        let message = self.fork_check.request_for_sample(&self.shared, &message, stored_by_leader).unwrap_or(message);
 
         self.shared.counters.messages_sent += 1;
         let entry_at_floor = self.log_repair.entry_at_floor(&self.shared, &message);

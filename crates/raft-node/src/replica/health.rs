@@ -132,7 +132,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         // No leader speaks to a new disk before it has been admitted, which is no reason for a recovery.
         let is_rejoining = self.raft().is_some_and(is_unconfigured);
 
-        if let Some(trouble) = self.disk_promises.trouble(&self.shared) {
+        if let Some(trouble) = self.rollback_check.trouble(&self.shared) {
             Some(trouble)
         } else if self.membership.is_in_copied_cluster() {
             Some(Trouble::ClusterCopied)

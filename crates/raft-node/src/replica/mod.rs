@@ -21,6 +21,7 @@ mod membership;
 mod peers;
 mod recording;
 mod requests;
+mod rollback;
 mod settings;
 mod shared;
 mod snapshot;
@@ -41,9 +42,6 @@ use self::formation::{Contest, Forming};
 use self::health::Health;
 pub use self::inputs::{ClientName, Completion, PeerEvent, Request};
 use self::integrity::disk_full::DiskFull;
-use self::integrity::disk_promises::DiskPromises;
-pub(crate) use self::integrity::disk_promises::PeerDisk;
-use self::integrity::history::History;
 use self::integrity::log_repair::LogRepair;
 use self::integrity::scrub::Scrubbing;
 use self::integrity::state_check::StateCheck;
@@ -62,6 +60,9 @@ use self::requests::Requests;
 use self::requests::large_replies::LargeReplies;
 pub(crate) use self::requests::vetting::Verdict;
 use self::requests::vetting::Vetting;
+pub(crate) use self::rollback::detection::PeerDisk;
+use self::rollback::detection::RollbackCheck;
+use self::rollback::fork::ForkCheck;
 pub use self::settings::{ReplicaConfig, Settings};
 use self::shared::Shared;
 pub use self::shared::hold::LeadershipHold;
@@ -118,8 +119,8 @@ pub struct Replica<M: StateMachine, W> {
     priorities: Priorities,
     succession: Succession,
     health: Health,
-    pub(crate) disk_promises: DiskPromises,
-    history: History,
+    pub(crate) rollback_check: RollbackCheck,
+    fork_check: ForkCheck,
     /// Only for drivers of the released interface, whose jobs cannot name the disk that a vote is for.
     pub(crate) voted_disks: Option<VotedDisks>,
     /// How much more work may be applied in this iteration.
@@ -204,7 +205,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
 
         self.membership.tick(&mut self.shared);
-        self.disk_promises.tick(&mut self.shared);
+        self.rollback_check.tick(&mut self.shared);
 
         // Another leader would wait for the old disk all over again.
         let may_move = !self.membership.is_about_to_replace_a_disk(now);
@@ -269,8 +270,8 @@ impl<M: StateMachine, W> Replica<M, W> {
         let commit = self.shared.raft().map_or(LogIndex(0), Raft::commit_index);
         self.shared.apply_lag.observe(now, self.shared.applied, commit);
 
-        self.disk_promises.note_commits(&self.shared);
-        self.history.note_commits(&self.shared);
+        self.rollback_check.note_commits(&self.shared);
+        self.fork_check.note_commits(&self.shared);
         self.membership.log_state(&mut self.shared);
         self.answer_requests();
 
@@ -286,7 +287,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     pub(crate) fn finish_round(&mut self, work: &mut Work<M>) {
         work.inquiries = self.membership.take_inquiries();
         work.machine_jobs = std::mem::take(&mut self.shared.machine_jobs);
-        work.mark = self.disk_promises.take_due_mark();
+        work.mark = self.rollback_check.take_due_mark();
     }
 
     // --- jobs ----------------------------------------------------------------------------------------------------

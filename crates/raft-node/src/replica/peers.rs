@@ -35,8 +35,8 @@ impl<M: StateMachine, W> Replica<M, W> {
             }
 
             PeerEvent::Announced { from, announced } => {
-                self.disk_promises.handle_announced(&mut self.shared, from, &announced);
-                self.history.note_announced(&self.shared, &announced);
+                self.rollback_check.handle_announced(&mut self.shared, from, &announced);
+                self.fork_check.note_announced(&self.shared, &announced);
                 self.vetting.note_responsive(from.id);
                 self.membership.note_announced(&mut self.shared, from, announced);
             }
@@ -53,7 +53,7 @@ impl<M: StateMachine, W> Replica<M, W> {
                     self.requests.fail_forwarded(&mut self.shared, peer);
                     self.shared.step(Input::Unreachable { peer });
                 } else {
-                    self.disk_promises.handle_link_down(peer);
+                    self.rollback_check.handle_link_down(peer);
                 }
             }
             PeerEvent::Gone { peer } => {
@@ -73,12 +73,12 @@ impl<M: StateMachine, W> Replica<M, W> {
                 None => self.contest.handle_claim(&mut self.shared, claim),
             },
             PeerEvent::Rival { from, process } => {
-                if self.disk_promises.may_look_for_original(self.shared.now, from) {
+                if self.rollback_check.may_look_for_original(self.shared.now, from) {
                     self.membership.look_for_original(&self.shared, from.id, process);
                 }
             }
             PeerEvent::Inquired { inquiry, answer, announced } => match inquiry.rival {
-                Some(rival) => self.disk_promises.handle_original(inquiry.id, announced, rival),
+                Some(rival) => self.rollback_check.handle_original(inquiry.id, announced, rival),
                 None => self.membership.handle_inquired(&mut self.shared, inquiry, answer.as_ref(), announced),
             },
             PeerEvent::Found { id, address, cluster } => self.handle_found(id, address, cluster),
@@ -169,26 +169,26 @@ impl<M: StateMachine, W> Replica<M, W> {
             }
             NodeMessage::Before { entries } => self.log_repair.handle_preceding_entries(shared, &entries),
             NodeMessage::LastSeen { stored, to_disk, promises } => {
-                self.disk_promises.note_stored(from, stored);
-                self.disk_promises.compare(shared, from.id, to_disk, promises);
+                self.rollback_check.note_stored(from, stored);
+                self.rollback_check.compare(shared, from.id, to_disk, promises);
             }
         }
     }
 
     fn handle_raft_message(&mut self, from: PeerIdentity, message: Message) {
-        let contradiction = self.history.contradiction(&self.shared, &message);
+        let contradiction = self.fork_check.contradiction(&self.shared, &message);
         if let Some(position) = contradiction.filter(|_| self.shared.is_member(from)) {
-            self.disk_promises.handle_fork(&mut self.shared, from.id, message.term, position);
+            self.rollback_check.handle_fork(&mut self.shared, from.id, message.term, position);
         }
 
-        if !self.disk_promises.admits(&self.shared, from, &message) {
+        if !self.rollback_check.admits(&self.shared, from, &message) {
             return;
         }
         if let Body::AppendEntries { commit, .. } = message.body {
             self.catch_ups.note_leader_log(message.term, commit);
         }
 
-        self.disk_promises.note_message(&mut self.shared, from, &message);
+        self.rollback_check.note_message(&mut self.shared, from, &message);
         let PeerIdentity { id, disk, incarnation } = from;
         self.shared.step(Input::Message { from: id, disk, incarnation, message });
     }
@@ -240,7 +240,7 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     fn handle_reached(&mut self, process: PeerIdentity) {
         self.membership.note_link(process);
-        self.disk_promises.handle_reached(process);
+        self.rollback_check.handle_reached(process);
 
         if let Some(Formed { raft, .. }) = &mut self.shared.formed {
             raft.note_link(process);

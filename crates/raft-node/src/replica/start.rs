@@ -7,8 +7,6 @@ use super::applying::AnyRunner;
 use super::formation::{Contest, Forming};
 use super::health::Health;
 use super::integrity::disk_full::DiskFull;
-use super::integrity::disk_promises::DiskPromises;
-use super::integrity::history::History;
 use super::integrity::log_repair::LogRepair;
 use super::integrity::scrub::Scrubbing;
 use super::integrity::state_check::StateCheck;
@@ -22,6 +20,8 @@ use super::membership::Membership;
 use super::requests::Requests;
 use super::requests::large_replies::LargeReplies;
 use super::requests::vetting::Vetting;
+use super::rollback::detection::RollbackCheck;
+use super::rollback::fork::ForkCheck;
 use super::settings::{ReplicaConfig, Settings};
 use super::shared::cluster_clock::ClusterClock;
 use super::shared::pending::Pending;
@@ -101,8 +101,8 @@ impl<M: StateMachine, W> Replica<M, W> {
             priorities: Priorities::default(),
             succession: Succession::default(),
             health: Health::default(),
-            disk_promises: DiskPromises::default(),
-            history: History::default(),
+            rollback_check: RollbackCheck::default(),
+            fork_check: ForkCheck::default(),
             voted_disks: None,
             apply_budget: APPLY_BUDGET,
             stopwatch: None,
@@ -119,7 +119,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.slice_effort = settings.slice_effort.unwrap_or(self.slice_effort);
         self.use_priority(settings.leader_priority);
         self.keep_log(storage.retention(), settings.kept_log_bytes);
-        self.history = History::restore(&self.shared, storage.notices());
+        self.fork_check = ForkCheck::restore(&self.shared, storage.notices());
 
         self.membership.set_accepts_plaintext(settings.accepts_plaintext);
         if let Some(address) = settings.client_address {
@@ -152,7 +152,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             self.shared.events.push(NodeEvent::FilesSetAside { folder });
         }
 
-        self.disk_promises.restore_mark(storage.mark());
+        self.rollback_check.restore_mark(storage.mark());
         if !storage.has_space() {
             self.handle_disk_done(DiskCompletion::Full, None);
         }

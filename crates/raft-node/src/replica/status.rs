@@ -93,13 +93,13 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.shared.process_number()
     }
 
-    pub(crate) fn must_renounce_disk(&self) -> bool {
-        self.disk_promises.must_renounce(&self.shared)
+    pub(crate) fn must_discard_identity(&self) -> bool {
+        self.rollback_check.must_discard_identity(&self.shared)
     }
 
     /// The folders in its data directory that hold what it has given up.
     pub(crate) fn folders_set_aside(&self) -> Vec<String> {
-        self.history.notices.folders_set_aside()
+        self.fork_check.notices.folders_set_aside()
     }
 
     /// The incarnation: which start of its data directory this is.

@@ -67,7 +67,7 @@ pub enum Next {
     Wait,
     /// The server has stopped on request, and has answered every request.
     Exit,
-    /// The server cannot go on. After [`NodeError::DiskOutdated`], its driver calls [`raft_storage::renounce_identity`].
+    /// The server cannot go on. After [`NodeError::DiskOutdated`], its driver calls [`raft_storage::discard_identity`].
     Fail(NodeError),
 }
 

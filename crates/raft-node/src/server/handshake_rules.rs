@@ -136,7 +136,7 @@ impl HandshakeView {
         self.invited.extend(replica.membership.awaited_servers());
 
         self.peer_disks.clear();
-        self.peer_disks.extend(replica.disk_promises.disks());
+        self.peer_disks.extend(replica.rollback_check.disks());
     }
 
     pub(crate) const fn disk(&self) -> DiskId {

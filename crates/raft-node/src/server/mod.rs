@@ -173,7 +173,9 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
 
         work.next = match self.replica.machine().need() {
             Some(Need::Stop(reason)) => Next::Fail(NodeError::Machine(reason.clone().into())),
-            Some(Need::HigherLevel) | None if self.replica.must_renounce_disk() => Next::Fail(NodeError::DiskOutdated),
+            Some(Need::HigherLevel) | None if self.replica.must_discard_identity() => {
+                Next::Fail(NodeError::DiskOutdated)
+            }
             Some(Need::HigherLevel) | None if self.life == Life::Stopped => Next::Exit,
             Some(Need::HigherLevel) | None => Next::Wait,
         };

@@ -44,11 +44,11 @@ mod cluster;
 pub mod guards;
 mod host;
 mod observer;
+mod offline_machine;
 mod oracle;
 mod recording;
 #[doc(hidden)]
 pub mod rig;
-mod specimen;
 mod upgrade;
 mod violation;
 

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use raft_core::{ClusterId, Entry, LogIndex, Payload};
 
 use super::host::Host;
-use super::specimen::{self, Fingerprint, Item};
+use super::offline_machine::{self, Fingerprint, Item};
 use super::violation::{Finding, ViolationKind};
 use crate::machine::StateMachine;
 use crate::machine::durable::machine::{MachineError, Mark};
@@ -33,8 +33,8 @@ struct Outcome {
 
 impl Outcome {
     fn of<M: StateMachine>(machine: &mut M, item: &Item, reply: Option<Bytes>) -> Result<Self, Finding> {
-        let meaning = reply.as_ref().map(|reply| specimen::fingerprint_of_reply(machine, reply));
-        let state = specimen::fingerprint(machine, item.level).map_err(not_taken)?;
+        let meaning = reply.as_ref().map(|reply| offline_machine::fingerprint_of_reply(machine, reply));
+        let state = offline_machine::fingerprint(machine, item.level).map_err(not_taken)?;
         Ok(Self { reply, meaning, state })
     }
 }
@@ -81,10 +81,12 @@ impl<M: StateMachine> Oracle<M> {
 
         let right = run(&mut first, &item, usize::MAX)?;
         let is_snapshot_due = self.last_index().0 >= self.restored_at.0 + SNAPSHOT_INTERVAL;
-        let begun = is_snapshot_due.then(|| specimen::begin_snapshot(&mut second)).transpose().map_err(not_taken)?;
+        let begun =
+            is_snapshot_due.then(|| offline_machine::begin_snapshot(&mut second)).transpose().map_err(not_taken)?;
         // Before the snapshot is written, which must not show it.
-        let reply = specimen::apply(&mut second, &item, 1).map_err(failed)?;
-        let chunks = begun.map(|begun| specimen::finish_snapshot(&mut second, begun)).transpose().map_err(not_taken)?;
+        let reply = offline_machine::apply(&mut second, &item, 1).map_err(failed)?;
+        let chunks =
+            begun.map(|begun| offline_machine::finish_snapshot(&mut second, begun)).transpose().map_err(not_taken)?;
         compare_twins(&item, &right, &Outcome::of(&mut second, &item, reply)?)?;
 
         if let Some(chunks) = chunks {
@@ -111,7 +113,7 @@ impl<M: StateMachine> Oracle<M> {
         self.restored_at = self.last_index();
         let Some((last, _)) = self.log.last() else { return Ok(()) };
         let index = self.restored_at;
-        specimen::restore(machine, chunks, last).map_err(|error| {
+        offline_machine::restore(machine, chunks, last).map_err(|error| {
             ViolationKind::Snapshot.finding(format!("the snapshot at index {index} cannot be restored: {error}"))
         })?;
         self.check_state(machine, index, || {
@@ -132,10 +134,10 @@ impl<M: StateMachine> Oracle<M> {
         let known = self.log.iter().find(|(item, _)| item.entry.position.index == index);
         let (level, right) = match known {
             Some((item, outcome)) => (item.level, outcome.state),
-            None if index == LogIndex(0) => (0, specimen::fingerprint(&mut self.fresh(), 0).map_err(not_taken)?),
+            None if index == LogIndex(0) => (0, offline_machine::fingerprint(&mut self.fresh(), 0).map_err(not_taken)?),
             None => return Err(finding()),
         };
-        let state = specimen::fingerprint(machine, level).map_err(not_taken)?;
+        let state = offline_machine::fingerprint(machine, level).map_err(not_taken)?;
         if are_different(state, right) { Err(self.blame(finding())) } else { Ok(()) }
     }
 
@@ -155,8 +157,8 @@ impl<M: StateMachine> Oracle<M> {
         let mut machine = self.fresh();
         let (Some(durable), Some((last, right))) = (machine.durable(), self.log.last()) else { return Ok(()) };
         let items: Vec<&Item> = self.log.iter().map(|(item, _)| item).collect();
-        let replies = specimen::apply_batch(&durable, &items).map_err(failed)?;
-        let state = specimen::fingerprint(&mut machine, last.level).map_err(not_taken)?;
+        let replies = offline_machine::apply_batch(&durable, &items).map_err(failed)?;
+        let state = offline_machine::fingerprint(&mut machine, last.level).map_err(not_taken)?;
         if replies.iter().eq(self.commands().map(|(_, reply)| reply)) && !are_different(state, right.state) {
             return Ok(());
         }
@@ -173,7 +175,7 @@ impl<M: StateMachine> Oracle<M> {
 }
 
 fn run<M: StateMachine>(machine: &mut M, item: &Item, effort: usize) -> Result<Outcome, Finding> {
-    let reply = specimen::apply(machine, item, effort).map_err(failed)?;
+    let reply = offline_machine::apply(machine, item, effort).map_err(failed)?;
     Outcome::of(machine, item, reply)
 }
 

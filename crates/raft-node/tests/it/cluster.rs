@@ -47,7 +47,7 @@ pub(crate) struct Lists {
     pub(crate) stopwatch: Option<fn() -> std::time::Instant>,
     pub(crate) leader_priority: Option<u8>,
     /// Whether a server may stop to give up an outdated disk.
-    pub(crate) may_renounce: bool,
+    pub(crate) may_discard_identity: bool,
     /// Pending requests, and the servers that took them.
     pub(crate) waiting: BTreeMap<Request, NodeId>,
     pub(crate) outcomes: BTreeMap<Request, Outcome>,
@@ -102,7 +102,10 @@ impl Program for Lists {
     }
 
     fn handle_failure(&mut self, id: NodeId, error: raft_node::NodeError) {
-        assert!(self.may_renounce && matches!(error, raft_node::NodeError::DiskOutdated), "{id} has stopped: {error}");
+        assert!(
+            self.may_discard_identity && matches!(error, raft_node::NodeError::DiskOutdated),
+            "{id} has stopped: {error}"
+        );
     }
 }
 

@@ -23,7 +23,7 @@ fn pass(cluster: &mut Cluster, seconds: u32) {
     }
 }
 
-/// Starts a server, and delivers the testimony in its handshakes. A peer that still trusts its old link defers the first one.
+/// Starts a server, and delivers what its peers have last seen in its handshakes. A peer that still trusts its old link defers the first one.
 fn start(cluster: &mut Cluster, id: NodeId) {
     cluster.start(id);
 
@@ -76,7 +76,7 @@ fn roll_back_majority(cluster: &mut Cluster) -> NodeId {
 fn check_rejoins(cluster: &mut Cluster, id: NodeId) {
     let own = commands(cluster.server(id).disk.copy());
     let other = cluster.leader();
-    cluster.program.may_renounce = true;
+    cluster.program.may_discard_identity = true;
 
     start(cluster, id);
     assert!(cluster.run_until(|cluster| cluster.replica(id).trouble() == Some(Trouble::Forked)));
@@ -175,7 +175,7 @@ fn the_entries_of_a_failed_leader_are_compared_with_those_of_the_next() {
     let mut noticed = 0;
     for seed in 0..12 {
         let mut cluster = Cluster::formed(5, seed);
-        cluster.program.may_renounce = true;
+        cluster.program.may_discard_identity = true;
         let (all, second_history) = (cluster.ids(), [n(2), n(3), n(4)]);
         all.iter().for_each(|id| kill(&mut cluster, *id));
         let images = Vec::from_iter(all.iter().map(|id| cluster.server(*id).disk.copy()));
@@ -226,7 +226,7 @@ fn a_shorter_history_of_the_same_term_is_noticed_behind_a_snapshot() {
     let last = cluster.replica(n(2)).raft().unwrap().log().last_position();
     assert!(last.term == snapshot.term && last.index < snapshot.index, "{last}, {snapshot}");
 
-    cluster.program.may_renounce = true;
+    cluster.program.may_discard_identity = true;
     start(&mut cluster, n(1));
     assert!(cluster.run_until(|cluster| cluster.replica(n(1)).leader().is_some()));
     cluster.read(n(1));
@@ -281,7 +281,7 @@ fn whatever_is_rolled_back_each_acknowledged_write_stays_on_some_disk() {
         let mut random = Pcg64Mcg::seed_from_u64(seed);
         let mut draw = |bound: u64| random.next_u64() % bound;
         let mut cluster = Cluster::formed(3 + 2 * draw(2), seed);
-        cluster.program.may_renounce = true;
+        cluster.program.may_discard_identity = true;
         let ids = cluster.ids();
 
         cluster.write(1 + draw(3) as usize);
@@ -336,7 +336,7 @@ fn whatever_is_rolled_back_each_acknowledged_write_stays_on_some_disk() {
 #[test]
 fn an_outdated_disk_waits_for_a_leader_with_a_majority() {
     let mut cluster = Cluster::formed(3, 1);
-    cluster.program.may_renounce = true;
+    cluster.program.may_discard_identity = true;
     let [outdated, other] = followers(&cluster);
     let image = cluster.server(outdated).disk.copy();
     cluster.write(1);

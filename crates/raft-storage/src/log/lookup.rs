@@ -9,10 +9,10 @@ use std::collections::BTreeMap;
 use raft_core::{Entry, LogIndex, LogPosition};
 
 use super::batch::{BatchHeader, MAX_BATCH_BYTES, Records};
+use super::buffered_file::BufferedFile;
 use super::reader::read_header;
 use super::recovery::find_segments;
 use super::segment::{self, SegmentHeader};
-use super::window::Window;
 use crate::disk::{Disk, DiskFile};
 use crate::error::{OpenError, cannot_open, cannot_use, corrupt};
 use crate::identity::Identity;
@@ -111,12 +111,12 @@ impl<D: Disk> LogReader<D> {
 }
 
 /// Opens a segment, unless it was compacted.
-fn open<D: Disk>(disk: &mut D, number: u64, distrusts_cache: bool) -> Result<Option<Window<D::File>>, OpenError> {
+fn open<D: Disk>(disk: &mut D, number: u64, distrusts_cache: bool) -> Result<Option<BufferedFile<D::File>>, OpenError> {
     let name = segment::file_name(number);
     let path = disk.describe(&name);
     let file = disk.open(&name).map_err(cannot_open("open", path.clone()))?;
     file.iter().filter(|_| distrusts_cache).for_each(DiskFile::forget_cached);
-    file.map(|file| Window::new(file, path)).transpose()
+    file.map(|file| BufferedFile::new(file, path)).transpose()
 }
 
 /// Ignores an error in a segment that was compacted while it was read.
@@ -129,7 +129,12 @@ fn unless_gone<D: Disk, T>(disk: &mut D, number: u64, read: Result<T, OpenError>
 
 impl KnownSegment {
     /// Takes the wanted entries from the batches from `at` on.
-    fn scan<F: DiskFile>(&mut self, window: &mut Window<F>, mut at: u64, wanted: &mut Wanted) -> Result<(), OpenError> {
+    fn scan<F: DiskFile>(
+        &mut self,
+        window: &mut BufferedFile<F>,
+        mut at: u64,
+        wanted: &mut Wanted,
+    ) -> Result<(), OpenError> {
         let (segment, path) = (self.header, window.path.clone());
         let sectors = segment.sectors();
         while !wanted.is_complete()

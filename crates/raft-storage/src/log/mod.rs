@@ -14,6 +14,7 @@
 
 pub(crate) mod active_segment;
 pub(crate) mod batch;
+mod buffered_file;
 mod filler;
 pub(crate) mod fragment;
 pub(crate) mod lookup;
@@ -27,5 +28,4 @@ pub(crate) mod segment;
 pub(crate) mod spares;
 pub(crate) mod stream;
 mod tags;
-mod window;
 pub(crate) mod writer;

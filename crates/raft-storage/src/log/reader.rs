@@ -4,9 +4,9 @@
 //! one that is.
 
 use super::batch::{BatchHeader, Records};
+use super::buffered_file::BufferedFile;
 use super::replay::ReplayedLog;
 use super::segment::{LogEnd, SegmentHeader};
-use super::window::Window;
 use crate::disk::DiskFile;
 use crate::error::{OpenError, corrupt};
 use crate::identity::Identity;
@@ -14,7 +14,7 @@ use crate::identity::Identity;
 /// Reads a segment.
 #[derive(Debug)]
 pub(super) struct SegmentReader<F> {
-    pub(super) window: Window<F>,
+    pub(super) window: BufferedFile<F>,
     pub(super) header: SegmentHeader,
     /// Where the next batch begins.
     pub(super) at: u64,
@@ -47,7 +47,7 @@ impl<F: DiskFile> SegmentReader<F> {
         identity: Identity,
         log: &mut ReplayedLog,
     ) -> Result<Self, OpenError> {
-        let mut window = Window::new(file, path)?;
+        let mut window = BufferedFile::new(file, path)?;
         let header = read_header(&mut window, number, identity, log.expected_start(number))?;
         log.begin_segment(&header);
         let at = header.unit.first_batch_at();
@@ -113,7 +113,7 @@ const fn bad_batch(header: BatchHeader, at: u64, what: &'static str) -> Next {
 }
 
 pub(super) fn read_header<F: DiskFile>(
-    window: &mut Window<F>,
+    window: &mut BufferedFile<F>,
     number: u64,
     expected: Identity,
     log_end: Option<LogEnd>,

@@ -22,10 +22,10 @@
 //! leaves them.
 
 use super::batch::BatchHeader;
+use super::buffered_file::BufferedFile;
 use super::reader::{Next, SegmentReader, Tail};
 use super::replay::ReplayedLog;
 use super::segment::{self, SegmentHeader};
-use super::window::Window;
 use crate::SECTOR;
 use crate::disk::{Disk, DiskFile};
 use crate::error::{OpenError, cannot_open, corrupt};
@@ -170,7 +170,7 @@ fn classify_tail<F: DiskFile>(reader: SegmentReader<F>, tail: &Tail) -> Result<L
 }
 
 fn has_filler_sector<F: DiskFile>(
-    window: &mut Window<F>,
+    window: &mut BufferedFile<F>,
     header: &SegmentHeader,
     from: u64,
     to: u64,
@@ -186,7 +186,7 @@ fn has_filler_sector<F: DiskFile>(
 }
 
 fn may_be_written_after<F: DiskFile>(
-    window: &mut Window<F>,
+    window: &mut BufferedFile<F>,
     header: &SegmentHeader,
     end: u64,
 ) -> Result<bool, OpenError> {
@@ -206,7 +206,7 @@ fn may_be_written_after<F: DiskFile>(
 /// # Errors
 /// Corruption, if there is a later batch, or anything but filler and zeros from `reach` on.
 fn scan_past_end<F: DiskFile>(
-    window: &mut Window<F>,
+    window: &mut BufferedFile<F>,
     header: &SegmentHeader,
     end: u64,
     reach: u64,

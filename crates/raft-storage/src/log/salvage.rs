@@ -13,12 +13,12 @@ use std::ops::RangeBounds;
 use raft_core::{Entry, LogIndex, LogPosition, Term};
 
 use super::batch::{BatchHeader, MAX_BATCH_BYTES, MIN_RECORD_BYTES, Records, Start};
+use super::buffered_file::{BufferedFile, UNREADABLE};
 use super::filler::Filler;
 use super::fragment::Fragment;
 use super::sectors::Sectors;
 use super::segment::{self, SegmentHeader, Unit};
 use super::tags::Tags;
-use super::window::{UNREADABLE, Window};
 use crate::SECTOR;
 use crate::disk::{Disk, DiskFile};
 use crate::error::{OpenError, WriteError, cannot_open, cannot_use};
@@ -125,7 +125,7 @@ impl SalvagedLog {
             let name = segment::file_name(number);
             let path = disk.describe(&name);
             match disk.open(&name).map_err(cannot_open("open", path.clone()))? {
-                Some(file) => self.read_segment(number, Window::lenient(file, path)?, visitor)?,
+                Some(file) => self.read_segment(number, BufferedFile::lenient(file, path)?, visitor)?,
                 None => self.record_gap(ANY_NUMBER),
             }
         }
@@ -159,7 +159,7 @@ impl SalvagedLog {
     fn read_segment<F: DiskFile>(
         &mut self,
         number: u64,
-        mut window: Window<F>,
+        mut window: BufferedFile<F>,
         visitor: Visitor<'_>,
     ) -> Result<(), OpenError> {
         let Some(Layout { segment_id, unit, sectors, start }) = find_layout(number, &mut window) else {
@@ -318,7 +318,7 @@ struct Layout {
 }
 
 /// If the header is corrupt, the first batch has the ID. No client can imitate that batch, as its checksum is seeded with the ID.
-fn find_layout<F: DiskFile>(number: u64, window: &mut Window<F>) -> Option<Layout> {
+fn find_layout<F: DiskFile>(number: u64, window: &mut BufferedFile<F>) -> Option<Layout> {
     let header = window.sector(0).ok()?.and_then(|sector| SegmentHeader::decode(String::new(), sector).ok());
     if let Some(header @ SegmentHeader { segment_id, unit, start, .. }) = header.filter(|it| it.number == number) {
         return Some(Layout { segment_id, unit, sectors: header.sectors(), start: Some(start) });

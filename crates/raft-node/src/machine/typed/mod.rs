@@ -33,7 +33,7 @@ pub use self::format::EncodedReply;
 pub(crate) use self::format::describe;
 use self::format::{Envelope, Outcome, Request};
 use self::losses::Losses;
-use self::sessions::{Admission, Sessions};
+use self::sessions::{SessionCheck, Sessions};
 use self::snapshot::SnapshotHeader;
 use crate::machine::any_typed::{AnyTyped, Product, Purpose, Returned, STACK_BYTES, Task};
 use crate::machine::committed::Committed;
@@ -126,9 +126,9 @@ impl<A: App> Typed<A> {
 
     fn run_once(&mut self, entry: Committed, request: Request, body: &[u8]) -> Result<EncodedReply, String> {
         match self.sessions.admit(request, entry.stamp) {
-            Admission::Fresh => self.run(entry, body).inspect(|reply| self.sessions.keep(request, reply.clone())),
-            Admission::Repeated(reply) => Ok(reply),
-            Admission::Expired => Ok(EncodedReply::of(&Outcome::Expired)),
+            SessionCheck::Fresh => self.run(entry, body).inspect(|reply| self.sessions.keep(request, reply.clone())),
+            SessionCheck::Repeated(reply) => Ok(reply),
+            SessionCheck::Expired => Ok(EncodedReply::of(&Outcome::Expired)),
         }
     }
 

@@ -22,7 +22,7 @@ const REPLY_BYTES: usize = 32;
 
 /// What to do with a request.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Admission {
+pub(super) enum SessionCheck {
     /// Apply it, then [`Sessions::keep`] the reply.
     Fresh,
     Repeated(EncodedReply),
@@ -81,8 +81,8 @@ impl Sessions {
         }
     }
 
-    pub(super) fn admit(&mut self, request: Request, now: ClusterTime) -> Admission {
-        let Some(session) = self.by_id.get_mut(&request.session) else { return Admission::Expired };
+    pub(super) fn admit(&mut self, request: Request, now: ClusterTime) -> SessionCheck {
+        let Some(session) = self.by_id.get_mut(&request.session) else { return SessionCheck::Expired };
         if session.used_at != seconds(now) {
             self.by_use.remove(&(session.used_at, request.session));
             session.used_at = seconds(now);
@@ -95,11 +95,11 @@ impl Sessions {
         }
 
         if request.sequence < session.lowest_open {
-            return Admission::Expired;
+            return SessionCheck::Expired;
         }
         match session.replies.get(session.place_of(request.sequence)) {
-            Some((sequence, reply)) if *sequence == request.sequence => Admission::Repeated(reply.clone()),
-            Some(_) | None => Admission::Fresh,
+            Some((sequence, reply)) if *sequence == request.sequence => SessionCheck::Repeated(reply.clone()),
+            Some(_) | None => SessionCheck::Fresh,
         }
     }
 
@@ -151,10 +151,10 @@ mod tests {
     }
 
     /// Does what a machine does with a request, whose reply has `reply_bytes`.
-    fn offer(sessions: &mut Sessions, request: Request, now: u64, reply_bytes: usize) -> Admission {
+    fn offer(sessions: &mut Sessions, request: Request, now: u64, reply_bytes: usize) -> SessionCheck {
         sessions.expire(at(now));
         let admission = sessions.admit(request, at(now));
-        if admission == Admission::Fresh {
+        if admission == SessionCheck::Fresh {
             sessions.keep(request, reply(reply_bytes));
         }
         admission
@@ -165,13 +165,13 @@ mod tests {
         let mut sessions = Sessions::default();
         let session = sessions.open(LogIndex(1), at(0));
         let [first, second] = [1, 2].map(|sequence| Request { session, sequence, lowest_open: 1 });
-        assert_eq!(offer(&mut sessions, second, 0, 2), Admission::Fresh);
-        assert_eq!(offer(&mut sessions, first, 0, 1), Admission::Fresh);
-        assert_eq!(offer(&mut sessions, first, 0, 0), Admission::Repeated(reply(1)));
+        assert_eq!(offer(&mut sessions, second, 0, 2), SessionCheck::Fresh);
+        assert_eq!(offer(&mut sessions, first, 0, 1), SessionCheck::Fresh);
+        assert_eq!(offer(&mut sessions, first, 0, 0), SessionCheck::Repeated(reply(1)));
 
-        assert_eq!(offer(&mut sessions, Request { session, sequence: 3, lowest_open: 2 }, 0, 0), Admission::Fresh);
-        assert_eq!(offer(&mut sessions, first, 0, 0), Admission::Expired);
-        assert_eq!(offer(&mut sessions, second, 0, 0), Admission::Repeated(reply(2)));
+        assert_eq!(offer(&mut sessions, Request { session, sequence: 3, lowest_open: 2 }, 0, 0), SessionCheck::Fresh);
+        assert_eq!(offer(&mut sessions, first, 0, 0), SessionCheck::Expired);
+        assert_eq!(offer(&mut sessions, second, 0, 0), SessionCheck::Repeated(reply(2)));
         assert_eq!(Sessions::from_stored(sessions.to_stored()), sessions);
     }
 
@@ -179,9 +179,9 @@ mod tests {
     fn a_session_expires_ten_minutes_after_its_last_request() {
         let mut sessions = Sessions::default();
         let request = Request { session: sessions.open(LogIndex(1), at(0)), sequence: 1, lowest_open: 1 };
-        assert_eq!(offer(&mut sessions, request, 600, 0), Admission::Fresh);
-        assert_eq!(offer(&mut sessions, request, 1_200, 0), Admission::Repeated(reply(0)));
-        assert_eq!(offer(&mut sessions, request, 1_801, 0), Admission::Expired);
+        assert_eq!(offer(&mut sessions, request, 600, 0), SessionCheck::Fresh);
+        assert_eq!(offer(&mut sessions, request, 1_200, 0), SessionCheck::Repeated(reply(0)));
+        assert_eq!(offer(&mut sessions, request, 1_801, 0), SessionCheck::Expired);
         assert_eq!(sessions, Sessions::default());
     }
 
@@ -192,7 +192,7 @@ mod tests {
             [1, 2].map(|index| Request { session: sessions.open(LogIndex(index), at(0)), sequence: 1, lowest_open: 1 });
         offer(&mut sessions, newer, 1, MAX_BYTES / 2);
         offer(&mut sessions, older, 2, MAX_BYTES / 2);
-        assert_eq!(offer(&mut sessions, newer, 3, 0), Admission::Expired);
-        assert!(matches!(offer(&mut sessions, older, 3, 0), Admission::Repeated(_)));
+        assert_eq!(offer(&mut sessions, newer, 3, 0), SessionCheck::Expired);
+        assert!(matches!(offer(&mut sessions, older, 3, 0), SessionCheck::Repeated(_)));
     }
 }

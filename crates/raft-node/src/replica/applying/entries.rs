@@ -136,7 +136,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     /// A lease read returned the latest state if this still returns the term of [`Replica::use_lease`] after the read,
     /// by a clock that is read again: the process may be suspended between any two steps.
     pub fn lease(&self, now: Instant) -> Option<Term> {
-        let is_in_doubt = self.state_check.is_disputed() || self.disk_promises.is_silent();
+        let is_in_doubt = self.state_check.is_disputed() || self.rollback_check.is_silent();
         let raft = self.shared.raft().filter(|_| self.shared.is_state_usable() && !is_in_doubt)?;
         raft.lease_until().filter(|until| now < *until).map(|_| raft.term())
     }
@@ -144,7 +144,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     /// Until when the lease shows that the state machine has all that is committed, unless a later iteration says otherwise.
     pub(crate) fn up_to_date_until(&self) -> Option<Instant> {
         let is_applied = self.shared.is_state_usable() && !self.shared.has_more_to_apply();
-        self.shared.raft()?.lease_until().filter(|_| is_applied && !self.disk_promises.is_silent())
+        self.shared.raft()?.lease_until().filter(|_| is_applied && !self.rollback_check.is_silent())
     }
 
     /// Has the next flush renew the lease, if that is due.

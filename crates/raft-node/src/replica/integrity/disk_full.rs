@@ -10,7 +10,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use raft_core::{Configuration, Handicap, Input, Instant, NodeId, Raft};
+use raft_core::{Configuration, Input, Instant, NodeId, Raft, TargetHealth};
 
 use crate::messages::answer::Failure;
 use crate::messages::node::NodeMessage;
@@ -79,7 +79,7 @@ impl DiskFull {
         shared.messages.extend(others.iter().map(|&peer| (peer, NodeMessage::DiskFull)));
 
         let successor = shared.raft().and_then(Raft::successor).filter(|_| !shared.is_transferring());
-        if successor.is_some_and(|to| shared.handicap_of(to) < Handicap::DiskFull)
+        if successor.is_some_and(|to| shared.health_of(to) < TargetHealth::DiskFull)
             && shared.now >= self.transfer_after
             && has_majority(shared, self.count_with_space(shared.now, &others))
         {
@@ -98,7 +98,7 @@ impl DiskFull {
         let election_timeout = shared.config.protocol.election_timeout_min;
         let is_able = |id: &NodeId| {
             let silence = shared.raft().and_then(|raft| raft.silence_of(*id, shared.now));
-            silence.is_some_and(|silence| silence < election_timeout) && shared.handicap_of(*id) == Handicap::None
+            silence.is_some_and(|silence| silence < election_timeout) && shared.health_of(*id) == TargetHealth::Sound
         };
         let others: Vec<NodeId> = other_voters(shared).into_iter().filter(is_able).collect();
         if let Some(&next) = others.iter().find(|id| **id > shared.id()).or(others.first()) {

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use raft_core::{Handicap, Instant, LogIndex, Member, MemberRole, NodeId, Raft, Term};
+use raft_core::{Instant, LogIndex, Member, MemberRole, NodeId, Raft, TargetHealth, Term};
 
 use crate::observe::event::NodeEvent;
 use crate::replica::shared::Shared;
@@ -88,7 +88,7 @@ impl Priorities {
         let is_fit = |(id, matched): &(NodeId, LogIndex)| {
             *matched >= target
                 && better(*id).is_some()
-                && shared.handicap_of(*id) == Handicap::None
+                && shared.health_of(*id) == TargetHealth::Sound
                 && raft.configuration().member_role(*id) == Some(&MemberRole::Voter)
                 && raft.silence_of(*id, now).is_some_and(|silence| silence < timeout)
         };

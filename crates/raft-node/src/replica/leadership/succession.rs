@@ -9,7 +9,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use raft_core::{Handicap, Input, Instant, NodeId};
+use raft_core::{Input, Instant, NodeId, TargetHealth};
 
 use crate::messages::node::{NodeMessage, StateReport};
 use crate::observe::event::NodeEvent;
@@ -64,16 +64,16 @@ impl Succession {
         self.reports.retain(|id, _| shared.configuration().is_some_and(|members| members.member(*id).is_some()));
     }
 
-    /// Passes the handicap of each follower to the protocol.
+    /// Passes the health of each follower to the protocol.
     pub(in crate::replica) fn rank_followers(&self, shared: &mut Shared, is_disk_full: impl Fn(NodeId) -> bool) {
         let valid_from = shared.now.before(reported_lag(shared) * VALID_FOR);
         let Some(Formed { raft, .. }) = &mut shared.formed else { return };
 
-        raft.note_handicaps(|id| match self.reports.get(&id).filter(|(_, at)| *at >= valid_from) {
-            Some((StateReport::Unusable, _)) => Handicap::NoState,
-            _ if is_disk_full(id) => Handicap::DiskFull,
-            Some((StateReport::Behind(lag), _)) => Handicap::Behind(*lag),
-            None => Handicap::None,
+        raft.note_target_health(|id| match self.reports.get(&id).filter(|(_, at)| *at >= valid_from) {
+            Some((StateReport::Unusable, _)) => TargetHealth::NoState,
+            _ if is_disk_full(id) => TargetHealth::DiskFull,
+            Some((StateReport::Behind(lag), _)) => TargetHealth::Behind(*lag),
+            None => TargetHealth::Sound,
         });
     }
 
@@ -97,7 +97,7 @@ impl Succession {
                 return;
             }
             shared.events.push(NodeEvent::LeaderLags { to, lag });
-        } else if shared.handicap_of(to) == Handicap::NoState {
+        } else if shared.health_of(to) == TargetHealth::NoState {
             return;
         }
 
@@ -112,7 +112,7 @@ impl Succession {
 
         let has_log = raft.matched().into_iter().any(|(follower, index)| follower == id && index > shared.applied);
         let was_behind = self.reports.get(&id).is_some_and(|(_, at)| shared.now.since(*at) < lag / 2);
-        has_log && !was_behind && shared.handicap_of(id) == Handicap::None
+        has_log && !was_behind && shared.health_of(id) == TargetHealth::Sound
     }
 }
 

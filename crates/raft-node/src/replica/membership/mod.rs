@@ -6,7 +6,7 @@
 
 mod addresses;
 mod change;
-mod copies;
+mod copied_cluster;
 mod feature_level;
 mod inquiry;
 mod join;
@@ -19,7 +19,7 @@ use raft_core::{Instant, Member, NodeId};
 use self::addresses::Addresses;
 use self::change::MemberChanges;
 pub use self::change::MemberRequest;
-use self::copies::CopyCheck;
+use self::copied_cluster::CopyCheck;
 use self::feature_level::Levels;
 pub use self::feature_level::{LevelBlocked, LevelBlockedReason};
 use self::inquiry::Inquiries;

@@ -70,12 +70,12 @@ pub(super) struct Window {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Sent {
     pub(super) ticket: Ticket,
-    pub(super) probe: Option<Probe>,
+    pub(super) probe: Option<RateProbe>,
 }
 
 /// The window as it was when a command was sent.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Probe {
+pub(super) struct RateProbe {
     sent_at: Instant,
     moved_at: Instant,
     completed: u64,
@@ -162,8 +162,8 @@ impl Window {
     }
 
     /// The probe for the command that has entered last.
-    pub(super) const fn probe(&self, now: Instant) -> Probe {
-        Probe {
+    pub(super) const fn probe(&self, now: Instant) -> RateProbe {
+        RateProbe {
             sent_at: now,
             moved_at: self.moved_at,
             completed: self.completed,
@@ -240,13 +240,13 @@ impl Window {
     }
 
     /// The window for the rate that `probe` has seen.
-    fn measure(&self, now: Instant, probe: Probe) -> u64 {
+    fn measure(&self, now: Instant, probe: RateProbe) -> u64 {
         // The commands before the probe may have been nearly done, so their time counts too.
         let interval = now.since(probe.moved_at).max(self.slowest).max(LEAST_INTERVAL);
         self.scaled(self.completed.wrapping_sub(probe.completed), self.target(), interval)
     }
 
-    fn resize(&mut self, now: Instant, probe: Probe) {
+    fn resize(&mut self, now: Instant, probe: RateProbe) {
         let measured = self.measure(now, probe);
         let was_slow = now.since(probe.moved_at) > self.target();
 

@@ -14,8 +14,8 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 use raft_core::{
-    ChangeRefusal, ClusterId, ClusterTime, Configuration, Effect, Handicap, Input, Instant, LogIndex, LogPosition,
-    MemberChange, NodeId, PeerIdentity, ProposalId, ProposalRefusal, Raft, ReadId, RoleName, Snapshot, Term,
+    ChangeRefusal, ClusterId, ClusterTime, Configuration, Effect, Input, Instant, LogIndex, LogPosition, MemberChange,
+    NodeId, PeerIdentity, ProposalId, ProposalRefusal, Raft, ReadId, RoleName, Snapshot, TargetHealth, Term,
 };
 
 use self::cluster_clock::ClusterClock;
@@ -202,9 +202,9 @@ impl Shared {
         self.raft().is_some_and(|raft| raft.transfer_target().is_some())
     }
 
-    /// What speaks against a follower as this leader's successor.
-    pub(super) fn handicap_of(&self, follower: NodeId) -> Handicap {
-        self.raft().and_then(|raft| raft.handicap_of(follower)).unwrap_or(Handicap::None)
+    /// How fit a follower is to be this leader's successor.
+    pub(super) fn health_of(&self, follower: NodeId) -> TargetHealth {
+        self.raft().and_then(|raft| raft.health_of(follower)).unwrap_or(TargetHealth::Sound)
     }
 
     /// Whether a transfer is in progress, or waits for a hold.

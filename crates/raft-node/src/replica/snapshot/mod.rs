@@ -2,7 +2,7 @@
 //!
 //! Accesses no files: another thread writes and reads them ([`SnapshotJob`]) while commands are applied.
 
-mod copy;
+mod backup;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -10,7 +10,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use raft_core::{Instant, LogIndex, LogPosition, Raft, Snapshot};
 
-use self::copy::Copies;
+use self::backup::Copies;
 use super::IMMEDIATELY;
 use super::shared::Shared;
 use crate::disk::jobs::SnapshotJob;

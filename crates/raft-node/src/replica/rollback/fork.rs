@@ -17,7 +17,7 @@ use raft_storage::Notices;
 use crate::replica::shared::Shared;
 
 #[derive(Debug, Default)]
-pub(in crate::replica) struct History {
+pub(in crate::replica) struct ForkCheck {
     /// This server has known its log to be committed up to here, perhaps before its start.
     committed: LogIndex,
     /// The same before its start, so before any of its reads.
@@ -31,7 +31,7 @@ pub(in crate::replica) struct History {
     pub(in crate::replica) notices: Notices,
 }
 
-impl History {
+impl ForkCheck {
     /// Takes what the storage has recorded. A record whose entry the log lacks says nothing about this log.
     pub(in crate::replica) fn restore(shared: &Shared, notices: Notices) -> Self {
         let recorded = notices.committed();

@@ -5,7 +5,7 @@
 //! precedes all its requests, and once a second. The server on that disk compares. What a disk holds only grows, so a late
 //! message never makes a sound disk look outdated.
 //!
-//! An outdated server takes no part in the protocol. A server whose `history` contradicts a leader's ignores only that leader, so
+//! An outdated server takes no part in the protocol. A server whose history contradicts a leader's (`fork`) ignores only that leader, so
 //! a majority that shares its history elects another one. Once a leader has kept its majority without either kind of server,
 //! that server gives up its disk ID, sets its files aside, and rejoins as a learner (rule 2).
 //!
@@ -26,19 +26,19 @@ use crate::observe::event::NodeEvent;
 use crate::observe::trouble::Trouble;
 use crate::replica::shared::Shared;
 
-const TESTIFY_INTERVAL: Duration = Duration::from_secs(1);
+const REPORT_INTERVAL: Duration = Duration::from_secs(1);
 /// More than a cluster has members and joining nodes.
 const MAX_DISKS: usize = 256;
 
 #[derive(Debug, Default)]
-pub(crate) struct DiskPromises {
+pub(crate) struct RollbackCheck {
     disks: BTreeMap<(NodeId, DiskId), PeerDisk>,
     /// Why this server's own disk does not count. Only release 0.1.6 has written [`Mark::Forked`].
     mark: Option<Mark>,
     ignored_leader: Option<IgnoredLeader>,
     /// What the driver has not been asked to put on the disk yet.
     due_mark: Option<Mark>,
-    testify_at: Instant,
+    report_at: Instant,
 }
 
 /// What this server knows of a peer's disk.
@@ -102,7 +102,7 @@ impl IgnoredLeader {
     }
 }
 
-impl DiskPromises {
+impl RollbackCheck {
     pub(crate) fn disks(&self) -> impl Iterator<Item = ((NodeId, DiskId), PeerDisk)> {
         self.disks.iter().map(|(disk, peer_disk)| (*disk, *peer_disk))
     }
@@ -131,7 +131,7 @@ impl DiskPromises {
     }
 
     /// Whether this server must stop, and return with a new disk ID.
-    pub(in crate::replica) fn must_renounce(&self, shared: &Shared) -> bool {
+    pub(in crate::replica) fn must_discard_identity(&self, shared: &Shared) -> bool {
         // A leader steps down within the maximum election timeout unless a majority responds (§6.2), and this server does not.
         let proof = 2 * shared.config.protocol.election_timeout_max;
         let has_majority = |leader: IgnoredLeader| leader.heard_at.since(leader.heard_since) >= proof;
@@ -208,7 +208,7 @@ impl DiskPromises {
 
         let is_due = now >= peer_disk.look_at;
         if is_due {
-            peer_disk.look_at = now.after(TESTIFY_INTERVAL);
+            peer_disk.look_at = now.after(REPORT_INTERVAL);
         }
         is_due
     }
@@ -312,8 +312,8 @@ impl DiskPromises {
 
     /// Followers hear nothing else from each other, and one of them may be the only one left that knows.
     pub(in crate::replica) fn tick(&mut self, shared: &mut Shared) {
-        let Some(raft) = shared.raft().filter(|_| shared.now >= self.testify_at) else { return };
-        self.testify_at = shared.now.after(TESTIFY_INTERVAL);
+        let Some(raft) = shared.raft().filter(|_| shared.now >= self.report_at) else { return };
+        self.report_at = shared.now.after(REPORT_INTERVAL);
 
         let stored = committed_up_to(raft, raft.durable_index());
         for (&(id, disk), peer_disk) in self.disks.iter().filter(|(_, peer_disk)| peer_disk.linked.is_some()) {

@@ -12,7 +12,7 @@ pub(super) const UNREADABLE: u8 = 0xbd;
 
 /// A file that is read in large pieces.
 #[derive(Debug)]
-pub(crate) struct Window<F> {
+pub(crate) struct BufferedFile<F> {
     file: F,
     pub(crate) path: String,
     pub(crate) file_bytes: u64,
@@ -23,7 +23,7 @@ pub(crate) struct Window<F> {
     is_lenient: bool,
 }
 
-impl<F: DiskFile> Window<F> {
+impl<F: DiskFile> BufferedFile<F> {
     pub(crate) fn new(file: F, path: String) -> Result<Self, OpenError> {
         let file_bytes = file.len().map_err(cannot_open("read", path.clone()))?;
         Ok(Self { file, path, file_bytes, start: 0, bytes: Vec::new(), is_lenient: false })
