@@ -50,8 +50,10 @@ pub async fn metrics<M: StateMachine, S: Service<M>>(node: &Handle<M, S>) -> Opt
     });
     let (status, feature_level, is_disk_full, has_flaw) = of_replica.await?;
 
-    let mut all = Families::default();
+    // A full disk and a removal are no trouble to the node, but clients should prefer another.
     let is_ready = metrics.trouble.is_none() && !is_disk_full && !status.is_removed;
+
+    let mut all = Families::default();
     all.gauge("raftd_server_is_live", "Whether the event loop runs.").set(true);
     all.gauge("raftd_server_is_ready", "Whether the node can serve.").set(is_ready);
     all.gauge("raftd_app_snapshots_fail", "Whether the state does not survive encoding and decoding.").set(has_flaw);

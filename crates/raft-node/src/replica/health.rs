@@ -125,35 +125,41 @@ impl<M: StateMachine, W> Replica<M, W> {
     /// Why this server cannot serve its clients, if it cannot.
     #[doc(hidden)]
     pub fn trouble(&self) -> Option<Trouble> {
-        let now = self.shared.now;
-        let lag = self.shared.apply_lag.at(now);
-        let commit_lag = self.catch_ups.commit_lag.at(now);
+        self.troubles().first().copied()
+    }
 
+    /// All the reasons, the gravest first. The log, the errors, the status and the probes are derived from this list.
+    #[doc(hidden)]
+    pub fn troubles(&self) -> Vec<Trouble> {
+        let now = self.shared.now;
+        let is_leaderless = self.leader().is_none();
         // No leader speaks to a new disk before it has been admitted, which is no reason for a recovery.
         let is_rejoining = self.raft().is_some_and(is_unconfigured);
 
-        if let Some(trouble) = self.rollback_check.trouble(&self.shared) {
-            Some(trouble)
-        } else if self.membership.is_in_copied_cluster() {
-            Some(Trouble::ClusterCopied)
-        } else if self.is_restoring() {
-            Some(Trouble::Restoring)
-        } else if self.is_recovering() && self.leader().is_none() && !is_rejoining {
-            Some(Trouble::LogIncomplete)
-        } else if self.is_quarantined() {
-            Some(Trouble::NoState)
-        } else if self.state_check.is_disputed() {
-            Some(Trouble::StatesDiffer)
-        } else if self.leader().is_none() {
-            Some(Trouble::NoLeader)
-        } else if lag >= MAX_LAG {
-            Some(Trouble::NotApplying(lag))
-        } else if let Some(stall) = self.commit_stall() {
-            Some(Trouble::NotCommitting(stall))
-        } else if commit_lag >= MAX_LAG {
-            Some(Trouble::BehindLeader(commit_lag))
-        } else {
-            self.health.own_commands.failing(now).or(self.health.all_commands.failing(now))
+        let causes = [
+            self.rollback_check.trouble(&self.shared),
+            self.membership.is_in_copied_cluster().then_some(Trouble::ClusterCopied),
+            self.is_restoring().then_some(Trouble::Restoring),
+            (self.is_recovering() && is_leaderless && !is_rejoining).then_some(Trouble::LogIncomplete),
+            self.is_quarantined().then_some(Trouble::NoState),
+            self.state_check.is_disputed().then_some(Trouble::StatesDiffer),
+            is_leaderless.then_some(Trouble::NoLeader),
+        ];
+        let mut troubles = Vec::from_iter(causes.into_iter().flatten());
+
+        // Lags and failing commands are symptoms, which count only if nothing before them explains them.
+        let lag = self.shared.apply_lag.at(now);
+        if troubles.is_empty() && lag >= MAX_LAG {
+            troubles.push(Trouble::NotApplying(lag));
         }
+
+        troubles.extend(self.commit_stall().map(Trouble::NotCommitting));
+
+        if troubles.is_empty() {
+            let lag = self.catch_ups.commit_lag.at(now);
+            let behind = (lag >= MAX_LAG).then_some(Trouble::BehindLeader(lag));
+            troubles.extend(behind.or(self.health.own_commands.failing(now)).or(self.health.all_commands.failing(now)));
+        }
+        troubles
     }
 }

@@ -4,6 +4,7 @@ use kv_service::Archivers;
 use kv_service::latencies::Latencies;
 use kv_store::NodeMemory;
 use raft_node::Status;
+use raft_node::cluster::Trouble;
 use raft_node::metrics::{Limit, Metrics};
 
 use crate::clients::NodeHandle;
@@ -11,6 +12,7 @@ use crate::clients::NodeHandle;
 #[derive(Clone, Debug)]
 pub(crate) struct NodeSample {
     pub(crate) status: Status,
+    pub(crate) troubles: Vec<Trouble>,
     /// With the limits of the service and the store.
     pub(crate) metrics: Metrics,
     pub(crate) latencies: Latencies,
@@ -42,13 +44,16 @@ impl NodeSample {
             let (status, store) = (replica.status(), replica.machine().store());
             metrics.limits.extend(service.limits(store));
             metrics.limits.push(crate::logging::audit_limit());
+
             let (mut memory, of_store) = (NodeMemory::default(), store.memory_use());
             let (redis_bytes, redis_epoch) =
                 (replica.machine().redis().tree().size_bytes(), replica.machine().redis().progress().epoch);
             (memory.key_bytes, memory.history_bytes) = (of_store.key_bytes + redis_bytes, of_store.history_bytes);
             memory.log_bytes = status.log_bytes as u64;
+
             Self {
                 status,
+                troubles: replica.troubles(),
                 metrics,
                 latencies: service.latencies().clone(),
                 backups: service.backups(),

@@ -1,4 +1,7 @@
 //! Whether clients should use this node. `/readyz`, `/health`, `raftctl health` and `raftctl top` all report these checks.
+//!
+//! The node lists its troubles, and [`failed_check`] maps them. The other checks are for what is no trouble to the node, but a
+//! reason to prefer another: it has no place in the cluster, it is catching up, or its disk is full or slow.
 
 use std::fmt::Display;
 use std::time::Duration;
@@ -54,12 +57,12 @@ pub(super) fn checks(node: Result<&NodeSample, &Missing>) -> Vec<Check> {
     let check = |name, failure| Check { name, failure };
     match node {
         Ok(node) => vec![
-            check("recovered", recovered(node)),
+            check("recovered", troubled(node, "recovered").or_else(|| missing_entries(node))),
             check("member", member(node).map(|reason| Effect::NoState.because(reason))),
-            check("leader", node.status.leader.is_none().then(|| Effect::NoConsensus.because("no leader is known"))),
+            check("leader", troubled(node, "leader")),
             check("caught_up", caught_up(node)),
             check("disk", disk(node)),
-            check("commits", commits(node).map(|reason| Effect::NoConsensus.because(reason))),
+            check("commits", troubled(node, "commits")),
         ],
         Err(missing @ Missing::Recovering) => vec![check("recovered", Some(Effect::Down.because(missing)))],
         // Not `Down`: a liveness probe would restart the node, which does not help a disk.
@@ -81,16 +84,33 @@ pub(super) fn first_failure(node: Result<&NodeSample, &Missing>) -> Option<Strin
     checks(node).into_iter().find_map(|check| check.failure).map(|failure| failure.reason)
 }
 
-fn recovered(NodeSample { status, metrics, .. }: &NodeSample) -> Option<Failure> {
-    if let Some(trouble @ (Trouble::DiskOutdated | Trouble::Forked | Trouble::ClusterCopied)) = metrics.trouble {
-        Some(Effect::NoConsensus.because(trouble))
-    } else if status.is_quarantined {
-        Some(Effect::Corrupt.because("the state diverged from the majority and is quarantined"))
-    } else if status.is_restoring {
-        Some(Effect::NoState.because("the state is being restored from the leader's snapshot"))
-    } else {
-        status.floor.map(|_| Effect::NoConsensus.because("entries that the disk lost are not repaired yet"))
-    }
+/// The check that `trouble` fails, and how.
+fn failed_check(trouble: Trouble, all: &[Trouble]) -> Option<(&'static str, Failure)> {
+    use Effect::{Corrupt, NoConsensus, NoState};
+
+    Some(match trouble {
+        Trouble::DiskOutdated | Trouble::Forked | Trouble::ClusterCopied => ("recovered", NoConsensus.because(trouble)),
+        Trouble::NoState => ("recovered", Corrupt.because("the state diverged from the majority and is quarantined")),
+        // A wrong state remains an alarm while it is replaced.
+        Trouble::Restoring if !all.contains(&Trouble::NoState) => {
+            ("recovered", NoState.because("the state is being restored from the leader's snapshot"))
+        }
+        Trouble::NoLeader => ("leader", NoConsensus.because("no leader is known")),
+        Trouble::NotApplying(_) | Trouble::BehindLeader(_) => ("caught_up", NoConsensus.because(trouble)),
+        Trouble::NotCommitting(_) | Trouble::CommandsFail(..) => ("commits", NoConsensus.because(trouble)),
+        // `missing_entries` covers an incomplete log, with or without a leader.
+        Trouble::Restoring | Trouble::LogIncomplete | Trouble::StatesDiffer | _ => return None,
+    })
+}
+
+/// The gravest trouble that fails `check`.
+fn troubled(NodeSample { troubles, .. }: &NodeSample, check: &str) -> Option<Failure> {
+    let mut failures = troubles.iter().filter_map(|trouble| failed_check(*trouble, troubles));
+    failures.find_map(|(name, failure)| (name == check).then_some(failure))
+}
+
+fn missing_entries(node: &NodeSample) -> Option<Failure> {
+    node.status.floor.map(|_| Effect::NoConsensus.because("entries that the disk lost are not repaired yet"))
 }
 
 fn member(NodeSample { status, is_contested, .. }: &NodeSample) -> Option<&'static str> {
@@ -114,26 +134,15 @@ pub(super) fn has_joined(node: &NodeSample) -> bool {
 }
 
 fn caught_up(node: &NodeSample) -> Option<Failure> {
+    let lag = node.metrics.lag_entries;
     if !node.has_caught_up {
-        return Some(Effect::NoState.because("the node has not caught up with a leader since its start"));
-    }
-    lag(node).map(|reason| Effect::NoConsensus.because(reason))
-}
-
-fn lag(NodeSample { metrics, .. }: &NodeSample) -> Option<String> {
-    if metrics.lag_entries > MAX_LAG_ENTRIES {
-        Some(format!("{} committed entries are not applied yet", metrics.lag_entries))
-    } else if let Some(trouble @ (Trouble::NotApplying(_) | Trouble::BehindLeader(_))) = metrics.trouble {
-        Some(trouble.to_string())
+        Some(Effect::NoState.because("the node has not caught up with a leader since its start"))
+    } else if lag > MAX_LAG_ENTRIES {
+        Some(Effect::NoConsensus.because(format_args!("{lag} committed entries are not applied yet")))
     } else {
-        (!metrics.has_applied_current_term).then(|| "no entry of the current term is applied yet".to_owned())
+        let early = || Effect::NoConsensus.because("no entry of the current term is applied yet");
+        troubled(node, "caught_up").or_else(|| (!node.metrics.has_applied_current_term).then(early))
     }
-}
-
-fn commits(NodeSample { metrics, .. }: &NodeSample) -> Option<String> {
-    let stall = metrics.commit_stall.map(Trouble::NotCommitting);
-    let failures = metrics.trouble.filter(|trouble| matches!(trouble, Trouble::CommandsFail(..)));
-    stall.or(failures).map(|trouble| trouble.to_string())
 }
 
 fn disk(node: &NodeSample) -> Option<Failure> {

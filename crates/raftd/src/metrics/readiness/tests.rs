@@ -92,15 +92,6 @@ async fn healthy() -> NodeSample {
     NodeSample { has_caught_up: true, ..sample }
 }
 
-fn with_troubles(mut node: NodeSample, troubles: &[Trouble]) -> NodeSample {
-    node.metrics.trouble = troubles.first().copied();
-    node.metrics.commit_stall = troubles.contains(&Trouble::NotCommitting(LONG)).then_some(LONG);
-    node.status.is_quarantined = troubles.contains(&Trouble::NoState);
-    node.status.is_restoring = troubles.contains(&Trouble::Restoring);
-    node.status.leader.take_if(|_| troubles.contains(&Trouble::NoLeader));
-    node
-}
-
 fn statuses(node: &NodeSample) -> Statuses {
     let ready = |single| readyz(checks(Ok(node)), false, single, &Query(""));
     let healthy = |query| health(checks(Ok(node)).into_iter().chain([space(Ok(node))]).collect(), &Query(query));
@@ -123,7 +114,7 @@ async fn each_fault_fails_its_own_check() {
     assert_eq!(names, ["recovered", "member", "leader", "caught_up", "disk", "commits"]);
 
     for (troubles, fault, expected_statuses, lines) in SINGLE_FAULTS.iter().chain(COMBINED_FAULTS) {
-        let mut node = with_troubles(healthy.clone(), troubles);
+        let mut node = NodeSample { troubles: troubles.to_vec(), ..healthy.clone() };
         fault(&mut node);
 
         let trouble = troubles.last().map(Trouble::to_string).unwrap_or_default();
