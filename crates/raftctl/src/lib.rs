@@ -38,6 +38,7 @@ mod platform;
 mod redis_data;
 mod replication;
 mod run;
+mod server_texts;
 mod session;
 mod shell;
 mod spec;

@@ -9,5 +9,6 @@ mod invalid_input;
 mod log;
 mod outages;
 mod repl;
+mod server_texts;
 mod status;
 mod top;

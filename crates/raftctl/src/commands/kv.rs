@@ -18,6 +18,7 @@ use crate::output::json::{Json, bytes_field, joined, json};
 use crate::output::text::{Text, tabbed};
 use crate::output::{Report, Sink};
 use crate::redis_data;
+use crate::server_texts::{Meaning, says};
 use crate::session::Session;
 use crate::spec::{Command, FlagSpec, Mode, Parsed, Spec};
 use crate::words::{printable, quote};
@@ -353,8 +354,7 @@ pub(super) const fn is_large(value: &[u8]) -> bool {
 
 /// Whether the cluster is too old for the request.
 pub(super) fn is_unsupported(error: &kv_client::Error) -> bool {
-    // A server reports a missing feature level only in its message.
-    error.refusal() == Some(&Refusal::Unreadable) || error.to_string().contains("feature level")
+    error.refusal() == Some(&Refusal::Unreadable) || says(&error.to_string(), Meaning::LevelTooLow)
 }
 
 /// Explains the error of a cluster that is too old for a large value. The user has not asked for a new feature, so the server's

@@ -5,7 +5,6 @@ pub(crate) mod syntax;
 use kv_client::{
     ErrorKind, Get, Keys, Op, OpPage, OpResponse, OpResult, Operation, OperationResult, Put, Refusal, Transaction, Txn,
 };
-use kv_store::MAX_TRANSACTION_OPERATIONS;
 use kv_store::protocol::ANY_SIZE_LEVEL;
 
 use super::kv::{Value, found_fields, increment_fields, is_large, is_unsupported, write_error};
@@ -14,6 +13,7 @@ use crate::error::{CommandError, FailureKind};
 use crate::output::json::{Json, bytes_field, joined, json, optional};
 use crate::output::text::{Text, tabbed};
 use crate::output::{Report, Sink};
+use crate::server_texts::{Meaning, says};
 use crate::session::Session;
 use crate::spec::{Command, Spec};
 use crate::words::quote;
@@ -142,11 +142,10 @@ fn read_step(get: &Get, OpPage { mut items, counted, next }: OpPage) -> Step {
 
 // --- the first release's form, which every server executes -----------------------------------------------------------
 
-/// Nothing was applied then. A limit that the operator has lowered does not count, and only the message tells which one it was.
+/// Nothing was applied then.
 fn is_limit_of_first_form(error: &kv_client::Error) -> bool {
-    let too_many_operations = format!("in one list, the limit is {MAX_TRANSACTION_OPERATIONS}");
     error.refusal() == Some(&Refusal::AnswerTooLarge)
-        || (error.kind() == ErrorKind::TooLarge && error.to_string().contains(&too_many_operations))
+        || (error.kind() == ErrorKind::TooLarge && says(&error.to_string(), Meaning::TooLongForFirstForm))
 }
 
 async fn run_first_form(session: &Session, transaction: &Transaction) -> Result<Transacted, kv_client::Error> {

@@ -8,10 +8,7 @@ use std::collections::BTreeMap;
 use kv_client::{NodeCondition, Overview};
 use kv_store::api::NodeStatus;
 
-/// How the trouble of every node without a leader begins, unless it knows more. That is a symptom, and not a cause.
-const NO_LEADER: &str = "no leader is known";
-/// How the trouble of a node begins whose disk has forgotten votes or entries.
-const ROLLED_BACK: &str = "the data directory was rolled back";
+use crate::server_texts::{Meaning, says};
 
 /// Why a cluster cannot serve this client.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -106,9 +103,9 @@ impl Outage {
         overview.rejections.iter().map(rejection)
     }
 
-    /// The cause that a node knows itself.
+    /// The cause that a node knows itself. To have no leader is a symptom, and not a cause.
     pub(super) fn trouble(overview: &Overview, id: u64) -> Option<Self> {
-        let text = overview.conditions.get(&id)?.trouble.clone().filter(|text| !text.starts_with(NO_LEADER))?;
+        let text = overview.conditions.get(&id)?.trouble.clone().filter(|text| !says(text, Meaning::NoLeader))?;
         Some(Self::Trouble { id, text })
     }
 
@@ -191,7 +188,7 @@ pub(super) fn reports(overview: &Overview) -> impl Iterator<Item = (&NodeStatus,
 
 pub(super) fn is_rolled_back(overview: &Overview, id: u64) -> bool {
     let trouble = overview.conditions.get(&id).and_then(|condition| condition.trouble.as_ref());
-    trouble.is_some_and(|text| text.starts_with(ROLLED_BACK))
+    trouble.is_some_and(|text| says(text, Meaning::RolledBack))
 }
 
 fn leaderless_ms(condition: &NodeCondition) -> Option<u64> {

@@ -6,6 +6,7 @@ use super::diagnosis::{Member, Outage, is_rolled_back, reports};
 use super::wording::list;
 use crate::output::escape::harmless;
 use crate::output::json::{Json, joined, json, optional};
+use crate::server_texts::{Meaning, says};
 
 /// The way out, its condition and its price are one text, so that none is ever shown without the others.
 const LAST_RESORT: &str = "\
@@ -58,7 +59,8 @@ impl Problems {
 
         let lacks_majority = matches!(outage, Some(Outage::NoMajority(_) | Outage::LostData(_)));
         let is_blocked = !has_leader && !troubles.is_empty() && overview.rejections.is_empty();
-        let is_advised = found.iter().any(Problem::advises_recovery);
+        // A node's own advice is too short to say what a recovery can lose.
+        let is_advised = found.iter().any(|problem| says(&problem.next_step, Meaning::AdvisesRecovery));
         Self { found, may_need_recovery: lacks_majority || is_blocked || is_advised }
     }
 
@@ -94,11 +96,6 @@ impl Problem {
         let sentence = outage.to_string();
         let (cause, next_step) = sentence.rsplit_once("; ").unwrap_or((&sentence, "read the log of that node"));
         Self::new(cause, next_step)
-    }
-
-    /// A node's own advice is too short to say what a recovery can lose.
-    fn advises_recovery(&self) -> bool {
-        ["recover`", "restore a backup"].iter().any(|words| self.next_step.contains(words))
     }
 }
 
