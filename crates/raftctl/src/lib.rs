@@ -28,7 +28,7 @@ mod error;
 mod extra;
 mod feed;
 pub mod flags;
-mod habits;
+mod hints;
 mod outage;
 pub mod output;
 mod overload;

@@ -8,7 +8,7 @@ use super::Group;
 use crate::arguments::Arguments;
 use crate::error::CommandError;
 use crate::extra;
-use crate::habits;
+use crate::hints;
 use crate::output::json::{Json, json};
 use crate::output::text::Text;
 use crate::output::{Report, Sink};
@@ -38,7 +38,7 @@ impl Help {
     fn parse(arguments: &Arguments) -> Parsed {
         match arguments.word(0).map(|topic| String::from_utf8_lossy(topic).into_owned()) {
             Some(topic) if super::find(&topic).is_none() => {
-                let hint = habits::for_command(&topic).unwrap_or("`help` lists them");
+                let hint = hints::for_command(&topic).unwrap_or("`help` lists them");
                 Err(format!("unknown command {}; {hint}", printable(topic.as_bytes())))
             }
             topic => Ok(Box::new(Self { topic })),

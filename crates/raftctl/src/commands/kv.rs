@@ -12,7 +12,7 @@ use kv_store::ops::MAX_PUT_BYTES;
 use super::lease::{expiry_fields, expiry_text};
 use crate::arguments::{Arguments, lease_id, number, time_to_live};
 use crate::error::{CommandError, FailureKind};
-use crate::habits;
+use crate::hints;
 use crate::output::escape::is_plain_text;
 use crate::output::json::{Json, bytes_field, joined, json};
 use crate::output::text::{Text, tabbed};
@@ -132,7 +132,7 @@ impl Command for Get {
         let expiry = details.and_then(|details| *details.expiries.first()?);
 
         if got.item.is_none() {
-            habits::note_pattern(sink, "scan", &key);
+            hints::note_pattern(sink, "scan", &key);
             redis_data::note_empty(session, sink, "get").await;
         }
 

@@ -1,6 +1,6 @@
 //! The commands on many keys: `scan`, `count` and `del`. This file also defines how all commands spell a range.
 
-pub(crate) mod careful;
+pub(crate) mod confirm_delete;
 
 use bytes::Bytes;
 use kv_client::{Expiry, Get, Item, Keys, Revision, ScanRequest};
@@ -10,7 +10,7 @@ use super::kv::REVISION;
 use super::lease::{expiry_fields, expiry_text};
 use crate::arguments::Arguments;
 use crate::error::CommandError;
-use crate::habits;
+use crate::hints;
 use crate::output::json::{Json, bytes_field, joined, json, optional_bytes};
 use crate::output::text::{Text, tabbed};
 use crate::output::{Report, Sink};
@@ -207,8 +207,8 @@ impl Command for Scan {
         // The first release's scan has no end bound.
         let scanned = if self.to.is_none() { self.read_prefix(session).await } else { self.read_range(session).await }?;
         if scanned.page.items.is_empty() {
-            habits::note_pattern(sink, "scan", &self.prefix);
-            habits::note_cursor(sink, &self.prefix);
+            hints::note_pattern(sink, "scan", &self.prefix);
+            hints::note_cursor(sink, &self.prefix);
             redis_data::note_empty(session, sink, "scan").await;
         }
         Ok(scanned)
@@ -313,7 +313,7 @@ impl Command for Count {
         if redis_data::may_be_meant(&self.keys) {
             redis_data::note_omitted(session, sink, "count", "`du` covers both").await;
         } else if range.count() == 0 {
-            habits::note_pattern(sink, "count", self.keys.start());
+            hints::note_pattern(sink, "count", self.keys.start());
             redis_data::note_empty(session, sink, "count").await;
         }
         Ok(Counted { count: range.count(), revision: self.revision.unwrap_or(range.revision().0) })
@@ -382,7 +382,7 @@ impl Command for Delete {
         if redis_data::may_be_meant(&self.keys) {
             redis_data::note_omitted(session, sink, "del", "delete them with a Redis client").await;
         } else if written.result == 0 {
-            habits::note_pattern(sink, "del", self.keys.start());
+            hints::note_pattern(sink, "del", self.keys.start());
             redis_data::note_empty(session, sink, "del").await;
         }
         Ok(Deleted { deleted: written.result, revision: written.revision.0 })

@@ -8,7 +8,7 @@ use kv_client::{
 use super::range::{FROM_KEY, PREFIX, TO_KEY, checked_selection};
 use crate::arguments::Arguments;
 use crate::error::CommandError;
-use crate::habits;
+use crate::hints;
 use crate::output::json::{Json, bytes_field, joined, json, optional, optional_bytes};
 use crate::output::text::{Text, tabbed};
 use crate::output::{Finished, Report, Sink};
@@ -99,7 +99,7 @@ impl Command for Watch {
         if self.request.keys.start().starts_with(redis_data::NAMESPACE) {
             redis_data::note_omitted(session, sink, "watch", "subscribe to their keyspace notifications").await;
         }
-        habits::note_pattern(sink, "watch", self.request.keys.start());
+        hints::note_pattern(sink, "watch", self.request.keys.start());
         let mut left = self.count.unwrap_or(u64::MAX);
         let mut is_read = sink.send(&Watching { revision: subscription.began_at().0 });
         while left > 0 && is_read {

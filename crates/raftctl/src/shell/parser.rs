@@ -15,7 +15,7 @@ use crate::commands::{self, help};
 use crate::error::CommandError;
 use crate::extra;
 use crate::flags::{Flags, Read};
-use crate::habits;
+use crate::hints;
 use crate::spec::{Invocation, Spec};
 use crate::words::{MAX_PRINTED, is_negative_number, printable};
 
@@ -153,7 +153,7 @@ fn flag<'a>(spec: &Spec, word: &'a [u8], rest: &mut impl Iterator<Item = &'a [u8
 
 fn unknown_command(name: &str) -> CommandError {
     let lower = name.to_lowercase();
-    let hint = match (habits::for_command(name), nearest(&lower, commands::all().map(|spec| spec.name))) {
+    let hint = match (hints::for_command(name), nearest(&lower, commands::all().map(|spec| spec.name))) {
         (Some(hint), _) => hint.to_owned(),
         (None, Some(near)) => format!("did you mean `{near}`?"),
         (None, None) => "`help` lists the commands".to_owned(),
@@ -171,7 +171,7 @@ fn unknown_flag(spec: &Spec, spelling: &[u8]) -> String {
     let names = spec.flags.iter().map(|flag| flag.name).chain(global.iter().map(String::as_str));
     let typed = String::from_utf8_lossy(spelling);
 
-    let hint = match (habits::for_flag(spelling), nearest(&typed, names)) {
+    let hint = match (hints::for_flag(spelling), nearest(&typed, names)) {
         // Users of etcdctl expect `get` to read ranges.
         _ if spec.name == "get" && matches!(spelling, b"--prefix" | b"--from-key" | b"--to-key") => {
             "use `scan` to read several keys, as in `scan config/`".to_owned()
@@ -201,7 +201,7 @@ fn check_count(spec: &Spec, words: &[Vec<u8>]) -> Result<(), String> {
     }
 
     if words.len() > most {
-        let hint = habits::for_surplus(spec.name, words).map(|hint| format!("; {hint}")).unwrap_or_default();
+        let hint = hints::for_surplus(spec.name, words).map(|hint| format!("; {hint}")).unwrap_or_default();
         return Err(format!(
             "too many arguments (quote one that contains spaces); expected {}{hint}",
             spec.usage_line()

@@ -10,8 +10,8 @@ mod interrupts;
 mod keys;
 mod line;
 mod observer;
+mod quoting_checks;
 mod raw;
-mod surprises;
 
 use std::io::{self, IsTerminal, Write};
 use std::ops::ControlFlow;
@@ -30,9 +30,9 @@ use self::interrupts::Interrupts;
 use self::keys::LiveKeys;
 pub use self::line::Typed;
 use self::observer::Observer;
-use self::surprises::Surprise;
+use self::quoting_checks::QuotingMistake;
 use super::{caution, script};
-use crate::commands::range::careful::CarefulDelete;
+use crate::commands::range::confirm_delete::ConfirmDelete;
 use crate::commands::repl::{Clear, ShellCommand};
 use crate::error::{CommandError, Exit, FailureKind};
 use crate::flags::Flags;
@@ -219,9 +219,9 @@ impl<'a> Repl<'a> {
         output: &mut Output<Out, Notes>,
     ) -> io::Result<Outcome> {
         let ask = |repl: &mut Self, question: &str| repl.input.ask(question);
-        let careful = CarefulDelete::instead_of(invocation);
+        let confirming = ConfirmDelete::instead_of(invocation);
 
-        caution::run(careful.as_ref().unwrap_or(invocation), self, ask, |repl, invocation| {
+        caution::run(confirming.as_ref().unwrap_or(invocation), self, ask, |repl, invocation| {
             repl.runtime.block_on(async {
                 tokio::select! {
                     // The second half of a command must not start after Ctrl-C.
@@ -289,12 +289,12 @@ fn parse(command: &[u8]) -> Result<Option<Invocation>, CommandError> {
     let Some(invocation) = script::parse_any_line(command)? else { return Ok(None) };
 
     let invocation = script::check_fits_session(raw::adapt(invocation))?;
-    match Surprise::find(&String::from_utf8_lossy(command)) {
+    match QuotingMistake::find(&String::from_utf8_lossy(command)) {
         // A note would come too late for the value that is overwritten.
-        Some(surprise) if surprise.loses_text() && invocation.spec.writes => {
-            Err(invocation.spec.blame(CommandError::usage(format!("nothing was written: {surprise}"))))
+        Some(mistake) if mistake.loses_text() && invocation.spec.writes => {
+            Err(invocation.spec.blame(CommandError::usage(format!("nothing was written: {mistake}"))))
         }
-        surprise => Ok(Some(Invocation { note: surprise.as_ref().map(Surprise::to_string), ..invocation })),
+        mistake => Ok(Some(Invocation { note: mistake.as_ref().map(QuotingMistake::to_string), ..invocation })),
     }
 }
 

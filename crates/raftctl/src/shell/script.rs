@@ -9,7 +9,7 @@ use super::parser::{self, Origin};
 use crate::error::{CommandError, Exit, FailureKind};
 use crate::output::{Outcome, Output};
 use crate::spec::{Invocation, Spec};
-use crate::{commands, habits, words};
+use crate::{commands, hints, words};
 
 /// The longest line, without its end: enough for the largest value with quoting.
 pub const MAX_LINE_BYTES: usize = 3 << 20;
@@ -146,7 +146,7 @@ pub(super) fn parse_any_line(line: &[u8]) -> Result<Option<Invocation>, CommandE
     };
 
     let invocation = parser::parse(&words, Origin::Session)?;
-    Ok(Some(Invocation { note: words::has_bare_json(line).then(|| habits::BARE_JSON.to_owned()), ..invocation }))
+    Ok(Some(Invocation { note: words::has_bare_json(line).then(|| hints::BARE_JSON.to_owned()), ..invocation }))
 }
 
 /// The error of a line that cannot be split into words. Its first word names the command.

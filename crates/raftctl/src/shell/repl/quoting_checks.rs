@@ -3,11 +3,11 @@
 use std::fmt;
 
 use super::line;
-use crate::{habits, words};
+use crate::{hints, words};
 
 /// Quoting that looks accidental.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Surprise {
+pub(super) enum QuotingMistake {
     /// A quote in the middle of a word is closed on a later line.
     JoinedLines {
         count: usize,
@@ -21,15 +21,15 @@ pub(super) enum Surprise {
     Semicolon,
 }
 
-impl Surprise {
-    /// Returns the surprise in `command`; of several, one that loses text.
+impl QuotingMistake {
+    /// Returns the mistake in `command`; of several, one that loses text.
     pub(super) fn find(command: &str) -> Option<Self> {
         let arguments = line::spans(command).into_iter().skip(1).filter_map(|(start, end)| command.get(start..end));
         let json = words::has_bare_json(command.as_bytes()).then_some(Self::BareJson);
         let semicolon = command.trim_end().ends_with(';').then_some(Self::Semicolon);
 
         let all = json.into_iter().chain(arguments.filter_map(Self::in_word)).chain(semicolon);
-        all.min_by_key(|surprise| !surprise.loses_text())
+        all.min_by_key(|mistake| !mistake.loses_text())
     }
 
     /// Looks only at the first quote or backslash, where the quoting is known without parsing.
@@ -64,7 +64,7 @@ impl Surprise {
     }
 }
 
-impl fmt::Display for Surprise {
+impl fmt::Display for QuotingMistake {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::JoinedLines { count } => {
@@ -74,7 +74,7 @@ impl fmt::Display for Surprise {
                 f.write_str(r#"the apostrophes are removed, as in a shell; to keep them, write "O'Brien""#)
             }
             Self::DoubledQuote => f.write_str(r#"'' is removed, as in a shell; for an apostrophe, write "O'Brien""#),
-            Self::BareJson => f.write_str(habits::BARE_JSON),
+            Self::BareJson => f.write_str(hints::BARE_JSON),
             Self::Backslash => f.write_str(r"the backslash is removed, as in a shell; to keep it, write 'C:\temp'"),
             Self::Escape => {
                 f.write_str(r"\n, \t and \xNN are no escapes in double quotes; write $'a\nb' for a line end")
@@ -89,31 +89,31 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_quoting_that_looks_accidental_is_a_surprise() {
-        for (command, surprise) in [
-            ("set a O'Brien\nset b ok\nset c D'Arcy", Surprise::JoinedLines { count: 3 }),
-            ("set a rock'n'roll", Surprise::Apostrophes),
-            ("set a 'O''Brien'", Surprise::DoubledQuote),
-            (r#"set a {"b":"\n"}"#, Surprise::BareJson),
-            (r#"set "\n" C:\temp"#, Surprise::Backslash),
-            (r#"set a "x\ny""#, Surprise::Escape),
-            ("set a 1; ", Surprise::Semicolon),
+    fn only_quoting_that_looks_accidental_is_a_mistake() {
+        for (command, mistake) in [
+            ("set a O'Brien\nset b ok\nset c D'Arcy", QuotingMistake::JoinedLines { count: 3 }),
+            ("set a rock'n'roll", QuotingMistake::Apostrophes),
+            ("set a 'O''Brien'", QuotingMistake::DoubledQuote),
+            (r#"set a {"b":"\n"}"#, QuotingMistake::BareJson),
+            (r#"set "\n" C:\temp"#, QuotingMistake::Backslash),
+            (r#"set a "x\ny""#, QuotingMistake::Escape),
+            ("set a 1; ", QuotingMistake::Semicolon),
         ] {
-            assert_eq!(Surprise::find(command), Some(surprise), "{command}");
+            assert_eq!(QuotingMistake::find(command), Some(mistake), "{command}");
         }
 
         let apostrophes = [r#""O'Brien""#, r"O\'Brien", r"'O'\''Brien'", r"$'a\''"];
         let others = [r"'C:\temp'", r#""C:\\temp""#, r"$'a\nb'", "'1;'", "k='v w'", "''", "'a\nb'"];
         for value in apostrophes.into_iter().chain(others) {
-            assert_eq!(Surprise::find(&format!("set a {value}")), None, "{value}");
+            assert_eq!(QuotingMistake::find(&format!("set a {value}")), None, "{value}");
         }
     }
 
     proptest::proptest! {
         /// Tab and the hints of errors quote in this way.
         #[test]
-        fn our_own_quoting_is_no_surprise(word in "[an{'\"\\\\\n ;$]{0,8}") {
-            proptest::prop_assert_eq!(Surprise::find(&format!("del {}", words::quote(word.as_bytes()))), None);
+        fn our_own_quoting_is_no_mistake(word in "[an{'\"\\\\\n ;$]{0,8}") {
+            proptest::prop_assert_eq!(QuotingMistake::find(&format!("del {}", words::quote(word.as_bytes()))), None);
         }
     }
 }

@@ -14,9 +14,9 @@ use crate::spec::{Command, Invocation, Mode, Proposal};
 
 /// Weighs a deletion, and then proposes it.
 #[derive(Debug)]
-pub(crate) struct CarefulDelete(Delete);
+pub(crate) struct ConfirmDelete(Delete);
 
-impl CarefulDelete {
+impl ConfirmDelete {
     /// What the REPL runs instead of `invocation`, if that deletes a range.
     pub(crate) fn instead_of(invocation: &Invocation) -> Option<Invocation> {
         let delete = invocation.downcast::<Delete>().filter(|delete| !matches!(delete.keys, Keys::Key(_)))?;
@@ -46,7 +46,7 @@ impl CarefulDelete {
     }
 }
 
-impl Command for CarefulDelete {
+impl Command for ConfirmDelete {
     type Report = Weighed;
 
     async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Weighed, CommandError> {
