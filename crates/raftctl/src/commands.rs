@@ -15,7 +15,6 @@ pub(crate) mod bench;
 mod clients;
 mod compact;
 pub(crate) mod completions;
-mod dial;
 mod du;
 pub(crate) mod hash;
 pub(crate) mod health;

@@ -7,12 +7,11 @@
 //! | `job` | the steps of a copy; start here |
 //! | `check`, `concerns` | what would not work in the cluster: of the keys, and beside them |
 //! | `copy`, `compare`, `batch` | the passes over a database, and what each reads |
-//! | `endpoint`, `source` | either side, and what is read only from the source |
-//! | `connect`, `link` | how a side is reached; a connection that sends pipelines, and the forms of replies |
-//! | `info`, `head` | what is known of a server, and of a key before it is read |
-//! | `pages` | the reads of each type |
-//! | `piece`, `fields`, `stream` | what they return, and the commands that write it |
-//! | `tally`, `report`, `error` | progress, result and failures |
+//! | `connect` | how the Redis is reached |
+//! | `source`, `pages` | what is read only from the source, and the reads of each type |
+//! | `report` | the result |
+//!
+//! `redis_client/` talks to both sides.
 
 mod batch;
 mod check;
@@ -20,30 +19,21 @@ mod compare;
 mod concerns;
 mod connect;
 mod copy;
-pub(super) mod endpoint;
-pub(super) mod error;
-pub(super) mod fields;
-pub(super) mod head;
-mod info;
 mod job;
-pub(super) mod link;
 mod pages;
-pub(super) mod piece;
 mod plan;
 mod report;
 mod source;
-pub(super) mod stream;
-pub(super) mod tally;
 mod url;
 
-use self::endpoint::Endpoint;
-use self::error::CopyError;
 use self::job::Job;
 pub(super) use self::plan::{CA, CERTIFICATE, Direction, FLAGS, INTO_DATABASE, KEY, PASSWORD_FILE, Plan};
 use self::report::Outcome;
-use self::tally::SharedTally;
 use crate::error::CommandError;
 use crate::output::Sink;
+use crate::redis_client::endpoint::Endpoint;
+use crate::redis_client::error::CopyError;
+use crate::redis_client::tally::{self, SharedTally};
 use crate::session::Session;
 use crate::spec::{Command, Mode};
 

@@ -18,7 +18,7 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 use super::error::ImportError;
 use super::plan::Plan;
 use super::tally::SharedTally;
-use crate::commands::dial;
+use crate::dial;
 use crate::password;
 
 /// The pause before another attempt.

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use tokio::sync::mpsc;
 
-use super::error::{CopyError, Findings};
-use super::head::{Head, Kind, groups};
-use super::link::Scan;
 use super::pages::{Page, Pages};
-use super::piece::Piece;
 use super::source::Source;
+use crate::redis_client::error::{CopyError, Findings};
+use crate::redis_client::head::{Head, Kind, groups};
+use crate::redis_client::link::Scan;
+use crate::redis_client::piece::Piece;
 
 /// A batch takes further pages until it has this size.
 const BATCH_BYTES: u64 = 1 << 20;

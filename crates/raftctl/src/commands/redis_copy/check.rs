@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use super::batch::{Batches, Selection, read_ahead};
-use super::endpoint::Endpoint;
-use super::error::{CopyError, Findings};
-use super::head::{Head, Kind};
-use super::link::Scan;
-use super::piece::Piece;
 use super::source::{Source, too_large};
-use super::tally::SharedTally;
+use crate::redis_client::endpoint::Endpoint;
+use crate::redis_client::error::{CopyError, Findings};
+use crate::redis_client::head::{Head, Kind};
+use crate::redis_client::link::Scan;
+use crate::redis_client::piece::Piece;
+use crate::redis_client::tally::SharedTally;
 
 /// What the quota counts for each pair of the cluster's map beside the user's bytes: its slot, and about so much of a prefix.
 /// docs/internals/formats-redis.md has the layouts.

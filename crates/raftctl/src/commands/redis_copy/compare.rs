@@ -6,15 +6,15 @@ use bytes::Bytes;
 use redis_resp::Reply;
 
 use super::batch::{Batch, Batches, Selection, read_ahead};
-use super::endpoint::Endpoint;
-use super::error::{CopyError, Findings};
-use super::fields::{Field, longest_difference, lookups};
-use super::head::{Head, Kind, length_request};
-use super::link::{Request, Scan, integer, is_gone};
 use super::pages::Pages;
-use super::piece::{Piece, chunked};
 use super::source::Source;
-use super::tally::SharedTally;
+use crate::redis_client::endpoint::Endpoint;
+use crate::redis_client::error::{CopyError, Findings};
+use crate::redis_client::fields::{Field, longest_difference, lookups};
+use crate::redis_client::head::{Head, Kind, length_request};
+use crate::redis_client::link::{Request, Scan, integer, is_gone};
+use crate::redis_client::piece::{Piece, chunked};
+use crate::redis_client::tally::SharedTally;
 
 /// What PEXPIRETIME says of a key that does not exist.
 const NO_KEY: i64 = -2;

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 
-use super::endpoint::Endpoint;
-use super::error::CopyError;
-use super::info::Info;
-use super::link::{Request, strings};
 use crate::output::text::counted;
 use crate::output::units;
+use crate::redis_client::endpoint::Endpoint;
+use crate::redis_client::error::CopyError;
+use crate::redis_client::info::Info;
+use crate::redis_client::link::{Request, strings};
 use crate::words::printable;
 
 /// Replicas send the first two. `redis-cli` sends the last, and works without it.

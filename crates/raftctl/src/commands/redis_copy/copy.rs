@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use super::batch::{Batch, Batches, Selection, read_ahead};
-use super::endpoint::Endpoint;
-use super::error::{CopyError, Findings};
-use super::head::{Head, Kind};
-use super::link::Request;
-use super::piece::chunked;
 use super::source::Source;
-use super::tally::SharedTally;
+use crate::redis_client::endpoint::Endpoint;
+use crate::redis_client::error::{CopyError, Findings};
+use crate::redis_client::head::{Head, Kind};
+use crate::redis_client::link::Request;
+use crate::redis_client::piece::chunked;
+use crate::redis_client::tally::SharedTally;
 
 pub(super) async fn copy(
     source: &mut Source<'_>,

@@ -4,15 +4,15 @@ use std::collections::BTreeMap;
 
 use super::check::{self, Inventory};
 use super::concerns::{self, Concern};
-use super::endpoint::Endpoint;
-use super::error::{CopyError, Findings};
-use super::info::Info;
 use super::plan::{Direction, Plan};
 use super::report::{Copied, Outcome};
 use super::source::Source;
-use super::tally::{Phase, SharedTally};
 use super::{DATABASES, compare, copy};
 use crate::flags::security::warn;
+use crate::redis_client::endpoint::Endpoint;
+use crate::redis_client::error::{CopyError, Findings};
+use crate::redis_client::info::Info;
+use crate::redis_client::tally::{Phase, SharedTally};
 
 /// A difference of the clocks that moves deadlines noticeably.
 const MAX_SKEW_MS: u64 = 2_000;

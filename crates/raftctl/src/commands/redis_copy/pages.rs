@@ -5,12 +5,12 @@ use std::collections::VecDeque;
 use bytes::Bytes;
 use redis_resp::{Reply, parse_double};
 
-use super::error::{CopyError, Side};
-use super::fields::{deadlines_request, with_deadlines};
-use super::head::{Head, Kind};
-use super::link::{Request, array, is_gone, scanned, string, strings};
-use super::piece::Piece;
-use super::stream::{self, Counters, Entry, Group, Pending};
+use crate::redis_client::error::{CopyError, Side};
+use crate::redis_client::fields::{deadlines_request, with_deadlines};
+use crate::redis_client::head::{Head, Kind};
+use crate::redis_client::link::{Request, array, is_gone, scanned, string, strings};
+use crate::redis_client::piece::Piece;
+use crate::redis_client::stream::{self, Counters, Entry, Group, Pending};
 
 /// How many pending entries are read at once. They are small, whatever the size of the entries.
 const PENDING_PAGE: usize = 1_000;
@@ -175,8 +175,8 @@ fn after(id: &Bytes) -> Option<Bytes> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::link::tests::lines;
     use super::*;
+    use crate::redis_client::link::tests::lines;
 
     /// Returns the reads of a key whose pages have two elements, each followed by the writes for its reply.
     fn copy(kind: Kind, length: u64, replies: impl IntoIterator<Item = Reply>) -> Vec<String> {

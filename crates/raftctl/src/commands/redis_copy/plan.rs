@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 
 use super::DATABASES;
-use super::error::Side;
 use super::url::{Login, Url};
 use crate::arguments::Arguments;
+use crate::redis_client::error::Side;
 use crate::spec::FlagSpec;
 
 pub(in crate::commands) const INTO_DATABASE: FlagSpec =

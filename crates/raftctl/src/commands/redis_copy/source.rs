@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 use bytes::Bytes;
 use redis_resp::Reply;
 
-use super::endpoint::{Endpoint, local_time_ms};
-use super::error::{CopyError, Findings};
-use super::fields::deadlines_request;
-use super::head::{Head, Kind, MAX_VALUE_BYTES, kind_named, length_request};
-use super::info::Info;
-use super::link::{Request, integer, is_gone, string, time_ms};
 use crate::output::units;
+use crate::redis_client::endpoint::{Endpoint, local_time_ms};
+use crate::redis_client::error::{CopyError, Findings};
+use crate::redis_client::fields::deadlines_request;
+use crate::redis_client::head::{Head, Kind, MAX_VALUE_BYTES, kind_named, length_request};
+use crate::redis_client::info::Info;
+use crate::redis_client::link::{Request, integer, is_gone, string, time_ms};
 use crate::words::printable;
 
 /// How far two readings of a deadline may differ without PEXPIRETIME, where each takes two commands.

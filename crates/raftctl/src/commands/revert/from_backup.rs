@@ -37,13 +37,13 @@ use self::store::StorePlan;
 use super::risks::{self, Risk};
 use super::{Omitted, SHOWN_STEPS, journal, locks};
 use crate::arguments::Arguments;
-use crate::commands::redis_copy::endpoint::Endpoint;
-use crate::commands::redis_copy::tally::SharedTally;
 use crate::commands::transfer::input::{Source, off_thread};
 use crate::error::CommandError;
 use crate::output::json::{Json, json};
 use crate::output::text::{Text, counted};
 use crate::output::{Form, Note, Report, Sink};
+use crate::redis_client::endpoint::Endpoint;
+use crate::redis_client::tally::SharedTally;
 use crate::session::Session;
 use crate::spec::{Command, Mode, Proposal};
 

@@ -4,13 +4,13 @@ use redis_resp::{Reply, format_double};
 use redis_state::layout::Kind;
 
 use super::redis_key::RedisKey;
-use crate::commands::redis_copy::endpoint::Endpoint;
-use crate::commands::redis_copy::error::Side;
-use crate::commands::redis_copy::fields::{NO_DEADLINE, deadlines_request};
-use crate::commands::redis_copy::head::length_request;
-use crate::commands::redis_copy::link::Request;
-use crate::commands::redis_copy::piece::Piece;
 use crate::error::CommandError;
+use crate::redis_client::endpoint::Endpoint;
+use crate::redis_client::error::Side;
+use crate::redis_client::fields::{NO_DEADLINE, deadlines_request};
+use crate::redis_client::head::length_request;
+use crate::redis_client::link::Request;
+use crate::redis_client::piece::Piece;
 
 /// What one pipeline covers.
 pub(super) const GROUP_BYTES: usize = 1 << 20;

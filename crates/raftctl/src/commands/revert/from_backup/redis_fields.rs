@@ -4,8 +4,8 @@ use bytes::Bytes;
 use redis_state::field_deadlines::split_deadline;
 
 use super::spool::Records;
-use crate::commands::redis_copy::fields::Field;
 use crate::error::CommandError;
+use crate::redis_client::fields::Field;
 
 #[derive(Clone)]
 pub(super) struct FieldDeadlines<'a> {

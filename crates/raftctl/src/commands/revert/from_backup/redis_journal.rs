@@ -16,11 +16,11 @@ use redis_state::layout::full_name;
 use super::contents::Contents;
 use super::options::{End, Options};
 use super::redis_key::RedisKey;
-use crate::commands::redis_copy::endpoint::Endpoint;
-use crate::commands::redis_copy::error::{CopyError, Side};
-use crate::commands::redis_copy::link::{Request, integer, is_gone, string, strings};
 use crate::commands::revert::journal::{self, LIFETIME_MS};
 use crate::error::CommandError;
+use crate::redis_client::endpoint::Endpoint;
+use crate::redis_client::error::{CopyError, Side};
+use crate::redis_client::link::{Request, integer, is_gone, string, strings};
 
 /// What a transaction is about to do.
 #[derive(Default)]

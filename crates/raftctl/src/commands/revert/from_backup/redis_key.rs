@@ -11,9 +11,9 @@ use super::ledger::Decision;
 use super::options::{End, Options};
 use super::redis_fields::FieldDeadlines;
 use super::spool::Records;
-use crate::commands::redis_copy::piece::Piece;
-use crate::commands::redis_copy::stream::{Counters, Entry, Group, Pending};
 use crate::error::CommandError;
+use crate::redis_client::piece::Piece;
+use crate::redis_client::stream::{Counters, Entry, Group, Pending};
 
 /// A journal counts pages, so their size is a part of its format.
 const PAGE_ELEMENTS: usize = 1_000;

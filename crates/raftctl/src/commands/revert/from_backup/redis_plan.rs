@@ -9,11 +9,11 @@ use super::redis_comparison::{GROUP_BYTES, State, compare};
 use super::redis_journal::RedisJournal;
 use super::redis_key::{RedisKey, RedisKeys};
 use super::references::hold_dangling_queues;
-use crate::commands::redis_copy::endpoint::Endpoint;
-use crate::commands::redis_copy::tally::SharedTally;
 use crate::commands::revert::locks::has_lock_name;
 use crate::commands::revert::risks::Risk;
 use crate::error::CommandError;
+use crate::redis_client::endpoint::Endpoint;
+use crate::redis_client::tally::SharedTally;
 use crate::session::Session;
 
 /// What one pipeline covers.

@@ -13,10 +13,10 @@ use super::contents::Contents;
 use super::ledger::Decision;
 use super::options::Options;
 use super::redis_key::{RedisKey, RedisKeys};
-use crate::commands::redis_copy::endpoint::Endpoint;
-use crate::commands::redis_copy::link::Request;
-use crate::commands::redis_copy::piece::Piece;
 use crate::error::CommandError;
+use crate::redis_client::endpoint::Endpoint;
+use crate::redis_client::link::Request;
+use crate::redis_client::piece::Piece;
 
 /// So many fields are looked up in one pipeline.
 const PIPELINE_FIELDS: usize = 2_000;

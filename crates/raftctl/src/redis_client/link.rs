@@ -10,7 +10,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufWriter};
 use tokio::time::timeout;
 
 use super::error::{CopyError, Side};
-use crate::commands::dial;
+use crate::dial;
 use crate::words::printable;
 
 /// The room for one read from the socket, and for one write.
@@ -61,7 +61,7 @@ impl Request {
         self.encoded_words.len()
     }
 
-    pub(super) fn words(&self) -> Vec<Bytes> {
+    pub(crate) fn words(&self) -> Vec<Bytes> {
         let mut encoded = Vec::new();
         put_length(b'*', self.count, &mut encoded);
         encoded.extend_from_slice(&self.encoded_words);
@@ -81,8 +81,8 @@ impl Request {
     }
 }
 
-pub(super) struct Link {
-    pub(super) side: Side,
+pub(crate) struct Link {
+    pub(crate) side: Side,
     stream: Stream,
     input: BytesMut,
     /// How long the server may be silent.
@@ -90,7 +90,7 @@ pub(super) struct Link {
 }
 
 impl Link {
-    pub(super) async fn open(
+    pub(crate) async fn open(
         side: Side,
         address: &str,
         tls: Option<&dyn Encryption>,
@@ -105,7 +105,7 @@ impl Link {
         self.stream.socket().peer_address().is_some_and(|address| address.ip().to_canonical().is_loopback())
     }
 
-    pub(super) async fn log_in(&mut self, user: Option<&[u8]>, password: &[u8]) -> Result<(), CopyError> {
+    pub(crate) async fn log_in(&mut self, user: Option<&[u8]>, password: &[u8]) -> Result<(), CopyError> {
         let words: Vec<_> = user.into_iter().chain([password]).map(Bytes::copy_from_slice).collect();
         // The text of an unknown error is not shown, because it may repeat the arguments.
         let reason = match self.send(&[Request::new("AUTH").all(&words)]).await?.first() {
@@ -120,7 +120,7 @@ impl Link {
     }
 
     /// Returns a reply for each request, which may be an error.
-    pub(super) async fn send(&mut self, requests: &[Request]) -> Result<Vec<Reply>, CopyError> {
+    pub(crate) async fn send(&mut self, requests: &[Request]) -> Result<Vec<Reply>, CopyError> {
         let size_bytes: usize = requests.iter().map(Request::size_bytes).sum();
         // A slow network gets a second for each MiB that it has to carry first.
         let patience = self.patience.saturating_add(Duration::from_secs(size_bytes as u64 >> 20));
@@ -192,22 +192,22 @@ async fn within<T>(limit: Duration, call: impl Future<Output = io::Result<T>>) -
 }
 
 /// The position of SCAN in a database.
-pub(super) struct Scan {
+pub(crate) struct Scan {
     /// `None` after the last step.
     cursor: Option<Bytes>,
 }
 
 impl Scan {
-    pub(super) fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self { cursor: Some("0".into()) }
     }
 
-    pub(super) fn request(&self) -> Option<Request> {
+    pub(crate) fn request(&self) -> Option<Request> {
         Some(Request::new("SCAN").bytes(self.cursor.as_ref()?).text("COUNT").text(SCAN_KEYS))
     }
 
     /// Returns the keys of a step, each once: a list that is copied twice side by side would get its elements twice.
-    pub(super) fn advance(&mut self, reply: &Reply) -> Option<Vec<Bytes>> {
+    pub(crate) fn advance(&mut self, reply: &Reply) -> Option<Vec<Bytes>> {
         let (cursor, mut keys) = scanned(reply)?;
         self.cursor = cursor;
         keys.sort_unstable();
@@ -217,12 +217,12 @@ impl Scan {
 }
 
 /// The reply of a command like SCAN: the next cursor unless it is the end, and the strings.
-pub(super) fn scanned(reply: &Reply) -> Option<(Option<Bytes>, Vec<Bytes>)> {
+pub(crate) fn scanned(reply: &Reply) -> Option<(Option<Bytes>, Vec<Bytes>)> {
     let [cursor, found] = array(reply)? else { return None };
     Some((Some(string(cursor)?).filter(|cursor| cursor != "0"), strings(found)?))
 }
 
-pub(super) fn array(reply: &Reply) -> Option<&[Reply]> {
+pub(crate) fn array(reply: &Reply) -> Option<&[Reply]> {
     if let Reply::Array(items) = reply { Some(items) } else { None }
 }
 
@@ -239,7 +239,7 @@ pub(crate) const fn integer(reply: &Reply) -> Option<i64> {
 }
 
 /// A value in a reply of names and values.
-pub(super) fn field<'a>(reply: &'a Reply, name: &str) -> Option<&'a Reply> {
+pub(crate) fn field<'a>(reply: &'a Reply, name: &str) -> Option<&'a Reply> {
     let (pairs, _) = array(reply)?.as_chunks();
     pairs.iter().find(|[found, _]| string(found).is_some_and(|found| found == name)).map(|[_, value]| value)
 }
@@ -251,17 +251,17 @@ pub(crate) fn is_gone(reply: &Reply) -> bool {
 }
 
 /// The reply of TIME.
-pub(super) fn time_ms(reply: &Reply) -> Option<i64> {
+pub(crate) fn time_ms(reply: &Reply) -> Option<i64> {
     let [seconds, microseconds] = array(reply)? else { return None };
     let [seconds, microseconds] = [seconds, microseconds].map(|part| parse_integer(&string(part)?));
     seconds?.checked_mul(1_000)?.checked_add(microseconds? / 1_000)
 }
 
 #[cfg(test)]
-pub(super) mod tests {
+pub(crate) mod tests {
     use super::*;
 
-    pub(in super::super) fn lines(requests: &[Request]) -> Vec<String> {
+    pub(crate) fn lines(requests: &[Request]) -> Vec<String> {
         requests.iter().map(|request| String::from_utf8(request.words().join(&b' ')).unwrap()).collect()
     }
 

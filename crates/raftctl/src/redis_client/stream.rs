@@ -17,7 +17,7 @@ pub(crate) struct Group {
 }
 
 impl Group {
-    pub(super) fn parse(reply: &Reply) -> Option<Self> {
+    pub(crate) fn parse(reply: &Reply) -> Option<Self> {
         Some(Self {
             name: name(reply)?,
             last_delivered: string(field(reply, "last-delivered-id")?)?,
@@ -25,7 +25,7 @@ impl Group {
         })
     }
 
-    pub(super) fn write(&self, key: &Bytes) -> Request {
+    pub(crate) fn write(&self, key: &Bytes) -> Request {
         let create = Request::new("XGROUP").text("CREATE").all([key, &self.name, &self.last_delivered]);
         create.text("ENTRIESREAD").text(self.entries_read.unwrap_or(-1))
     }
@@ -48,13 +48,13 @@ impl PartialEq for Pending {
 }
 
 impl Pending {
-    pub(super) fn parse(reply: &Reply) -> Option<Self> {
+    pub(crate) fn parse(reply: &Reply) -> Option<Self> {
         let [id, consumer, idle_ms, deliveries] = array(reply)? else { return None };
         let (id, consumer) = (string(id)?, string(consumer)?);
         Some(Self { id, consumer, idle_ms: integer(idle_ms)?, deliveries: integer(deliveries)? })
     }
 
-    pub(super) fn write(&self, key: &Bytes, group: &Bytes) -> [Request; 2] {
+    pub(crate) fn write(&self, key: &Bytes, group: &Bytes) -> [Request; 2] {
         let claim = Request::on("XCLAIM", key).all([group, &self.consumer]).text(0).bytes(&self.id);
         let claim = claim.text("IDLE").text(self.idle_ms).text("RETRYCOUNT").text(self.deliveries);
         [placeholder(key, &self.id), claim.text("FORCE").text("JUSTID")]
@@ -69,12 +69,12 @@ pub(crate) struct Entry {
 }
 
 impl Entry {
-    pub(super) fn parse(reply: &Reply) -> Option<Self> {
+    pub(crate) fn parse(reply: &Reply) -> Option<Self> {
         let [id, fields] = array(reply)? else { return None };
         Some(Self { id: string(id)?, fields: strings(fields)? })
     }
 
-    pub(super) fn write(&self, key: &Bytes) -> Request {
+    pub(crate) fn write(&self, key: &Bytes) -> Request {
         Request::on("XADD", key).bytes(&self.id).all(&self.fields)
     }
 }
@@ -88,7 +88,7 @@ pub(crate) struct Counters {
 
 impl Counters {
     /// Redis 6.2 has only the last ID. The others get the values that they would get in an upgrade.
-    pub(super) fn parse(reply: &Reply) -> Option<Self> {
+    pub(crate) fn parse(reply: &Reply) -> Option<Self> {
         Some(Self {
             last_id: string(field(reply, "last-generated-id")?)?,
             entries_added: integer(field(reply, "entries-added").or_else(|| field(reply, "length"))?)?,
@@ -96,7 +96,7 @@ impl Counters {
         })
     }
 
-    pub(super) fn write(&self, key: &Bytes) -> Request {
+    pub(crate) fn write(&self, key: &Bytes) -> Request {
         let set = Request::on("XSETID", key).bytes(&self.last_id).text("ENTRIESADDED").text(self.entries_added);
         set.text("MAXDELETEDID").bytes(&self.max_deleted_id)
     }
@@ -121,6 +121,6 @@ fn placeholder(key: &Bytes, id: &Bytes) -> Request {
 }
 
 /// The name of a group or a consumer.
-pub(super) fn name(reply: &Reply) -> Option<Bytes> {
+pub(crate) fn name(reply: &Reply) -> Option<Bytes> {
     string(field(reply, "name")?)
 }

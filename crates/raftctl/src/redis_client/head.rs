@@ -1,12 +1,12 @@
 //! What is known of a key before it is read, and the sizes of pages and groups that follow from it.
 
 use bytes::Bytes;
-pub(super) use redis_state::layout::Kind;
+pub(crate) use redis_state::layout::Kind;
 
 use super::link::Request;
 
 /// The largest string, element or key that the cluster holds.
-pub(super) const MAX_VALUE_BYTES: u64 = 16 << 20;
+pub(crate) const MAX_VALUE_BYTES: u64 = 16 << 20;
 /// The size that a page of a collection aims at.
 const PAGE_BYTES: u64 = 1 << 20;
 /// The most elements of a page. The source serves nobody else while it collects them.
@@ -17,7 +17,7 @@ const GROUP_BYTES: u64 = 4 << 20;
 const ASSUMED_ELEMENT_BYTES: u64 = 4 << 10;
 
 /// The kind that TYPE names; `None` for a missing key and for the types of modules.
-pub(super) fn kind_named(name: &[u8]) -> Option<Kind> {
+pub(crate) fn kind_named(name: &[u8]) -> Option<Kind> {
     Kind::ALL.into_iter().find(|kind| kind.name().as_bytes() == name)
 }
 
@@ -34,17 +34,17 @@ pub(crate) fn length_request(kind: Kind, key: &Bytes) -> Request {
 }
 
 #[derive(Clone, Debug)]
-pub(super) struct Head {
-    pub(super) key: Bytes,
-    pub(super) kind: Kind,
+pub(crate) struct Head {
+    pub(crate) key: Bytes,
+    pub(crate) kind: Kind,
     /// When it expires, since 1970.
-    pub(super) deadline_ms: Option<i64>,
+    pub(crate) deadline_ms: Option<i64>,
     /// Whether it is a hash whose fields may have deadlines.
-    pub(super) may_lose_fields: bool,
+    pub(crate) may_lose_fields: bool,
     /// The bytes of a string, or the elements of a collection.
-    pub(super) length: u64,
+    pub(crate) length: u64,
     /// The source's estimate.
-    pub(super) memory_bytes: Option<u64>,
+    pub(crate) memory_bytes: Option<u64>,
 }
 
 impl Head {
@@ -55,13 +55,13 @@ impl Head {
         self.memory_bytes.unwrap_or(self.length.saturating_mul(ASSUMED_ELEMENT_BYTES))
     }
 
-    pub(super) fn page_elements(&self) -> u64 {
+    pub(crate) fn page_elements(&self) -> u64 {
         (PAGE_BYTES / (self.size_bytes() / self.length.max(1)).max(1)).clamp(1, PAGE_ELEMENTS)
     }
 }
 
 /// Splits keys into groups of a bounded size. A larger key is a group of its own.
-pub(super) fn groups(heads: Vec<Head>) -> Vec<Vec<Head>> {
+pub(crate) fn groups(heads: Vec<Head>) -> Vec<Vec<Head>> {
     let (mut groups, mut size_bytes) = (Vec::<Vec<Head>>::new(), 0_u64);
     for head in heads {
         size_bytes = size_bytes.saturating_add(head.size_bytes());

@@ -6,7 +6,7 @@ use std::time::SystemTime;
 use bytes::Bytes;
 use redis_resp::Reply;
 
-use super::connect::ClusterDialer;
+use super::dialer::ClusterDialer;
 use super::error::{CopyError, Side};
 use super::info::Info;
 use super::link::{Link, Request, Scan, integer, string, time_ms};
@@ -27,7 +27,7 @@ pub(crate) struct Endpoint<'a> {
 }
 
 impl<'a> Endpoint<'a> {
-    pub(super) const fn of_redis(link: Link, tally: &'a SharedTally) -> Self {
+    pub(crate) const fn of_redis(link: Link, tally: &'a SharedTally) -> Self {
         Self { link, dialer: None, database: 0, tally }
     }
 
@@ -36,7 +36,7 @@ impl<'a> Endpoint<'a> {
         Ok(Self { link: dialer.open(0).await?, dialer: Some(dialer), database: 0, tally })
     }
 
-    pub(super) const fn side(&self) -> Side {
+    pub(crate) const fn side(&self) -> Side {
         self.link.side
     }
 
@@ -57,7 +57,7 @@ impl<'a> Endpoint<'a> {
     }
 
     /// Sends writes that must not be repeated. Returns `false` if it is unknown how many of them were applied.
-    pub(super) async fn write(&mut self, requests: &[Request], attempt: u32) -> Result<bool, CopyError> {
+    pub(crate) async fn write(&mut self, requests: &[Request], attempt: u32) -> Result<bool, CopyError> {
         self.tally.change(|tally| tally.has_written = true);
         let Some(replies) = self.attempt(requests, attempt).await? else { return Ok(false) };
         for (request, reply) in requests.iter().zip(replies) {
@@ -110,7 +110,7 @@ impl<'a> Endpoint<'a> {
     }
 
     /// The same for a command that the user may lack the right to, or that a hosted server has removed.
-    pub(super) async fn ask_if_allowed<T>(
+    pub(crate) async fn ask_if_allowed<T>(
         &mut self,
         request: Request,
         read: impl FnOnce(&Reply) -> Option<T>,
@@ -122,7 +122,7 @@ impl<'a> Endpoint<'a> {
         }
     }
 
-    pub(super) async fn info(&mut self) -> Result<Info, CopyError> {
+    pub(crate) async fn info(&mut self) -> Result<Info, CopyError> {
         if let Some(text) = self.ask_if_allowed(Request::new("INFO").text("ALL"), string).await? {
             return Ok(Info::parse(&text));
         }
@@ -159,12 +159,12 @@ impl<'a> Endpoint<'a> {
         Ok(())
     }
 
-    pub(super) async fn scan(&mut self, scan: &mut Scan) -> Result<Option<Vec<Bytes>>, CopyError> {
+    pub(crate) async fn scan(&mut self, scan: &mut Scan) -> Result<Option<Vec<Bytes>>, CopyError> {
         let Some(request) = scan.request() else { return Ok(None) };
         self.ask(request, |reply| scan.advance(reply)).await.map(Some)
     }
 
-    pub(super) async fn flush(&mut self, database: u32) -> Result<(), CopyError> {
+    pub(crate) async fn flush(&mut self, database: u32) -> Result<(), CopyError> {
         self.select(database).await?;
         self.tally.change(|tally| tally.has_written = true);
         // Redis could otherwise be silent for longer than the timeout.
@@ -173,6 +173,6 @@ impl<'a> Endpoint<'a> {
 }
 
 #[expect(clippy::disallowed_methods, reason = "it stands in for the wall clock of a server that does not allow TIME")]
-pub(super) fn local_time_ms() -> i64 {
+pub(crate) fn local_time_ms() -> i64 {
     SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_millis() as i64
 }

@@ -24,7 +24,7 @@ impl Field {
 }
 
 /// The names with their values.
-pub(super) fn pairs(fields: &[Field]) -> Vec<[Bytes; 2]> {
+pub(crate) fn pairs(fields: &[Field]) -> Vec<[Bytes; 2]> {
     fields.iter().map(|field| [field.name.clone(), field.value.clone()]).collect()
 }
 
@@ -33,7 +33,7 @@ pub(crate) fn deadlines_request<'a>(key: &Bytes, names: impl ExactSizeIterator<I
 }
 
 /// Joins fields and the reply with their deadlines. It leaves out those that have expired since they were read.
-pub(super) fn with_deadlines(pairs: &[[Bytes; 2]], reply: &Reply) -> Option<Vec<Field>> {
+pub(crate) fn with_deadlines(pairs: &[[Bytes; 2]], reply: &Reply) -> Option<Vec<Field>> {
     let deadlines = array(reply).filter(|deadlines| deadlines.len() == pairs.len())?;
 
     let mut fields = Vec::new();
@@ -48,13 +48,13 @@ pub(super) fn with_deadlines(pairs: &[[Bytes; 2]], reply: &Reply) -> Option<Vec<
 }
 
 /// The requests that look for these fields in another server. There must be at least one field.
-pub(super) fn lookups(key: &Bytes, fields: &[Field]) -> [Request; 2] {
+pub(crate) fn lookups(key: &Bytes, fields: &[Field]) -> [Request; 2] {
     let names = fields.iter().map(|field| &field.name);
     [Request::on("HMGET", key).all(names.clone()), deadlines_request(key, names)]
 }
 
 /// Of the fields that differ in the replies to [`lookups`], the one that expires last. If that has expired, so have the others.
-pub(super) fn longest_difference<'a>(fields: &'a [Field], replies: &[Reply; 2]) -> Option<&'a Field> {
+pub(crate) fn longest_difference<'a>(fields: &'a [Field], replies: &[Reply; 2]) -> Option<&'a Field> {
     let [values, deadlines] = replies.each_ref().map(|reply| array(reply).unwrap_or_default());
     let differs = |(index, field): &(usize, &Field)| {
         let has_value = values.get(*index) == Some(&Reply::Bulk(field.value.clone()));

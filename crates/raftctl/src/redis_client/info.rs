@@ -11,14 +11,14 @@ use crate::words::printable;
 /// The names under which Redis and Valkey count the hashes whose fields expire.
 const EXPIRING_FIELDS: [&str; 2] = ["subexpiry", "keys_with_volatile_items"];
 
-pub(super) struct Info {
+pub(crate) struct Info {
     fields: BTreeMap<String, String>,
     /// In how many databases the keys were counted, if the server does not allow INFO.
     counted_databases: Option<usize>,
 }
 
 impl Info {
-    pub(super) fn parse(text: &[u8]) -> Self {
+    pub(crate) fn parse(text: &[u8]) -> Self {
         let text = String::from_utf8_lossy(text);
         let lines = text.lines().filter_map(|line| line.split_once(':'));
         Self {
@@ -36,11 +36,11 @@ impl Info {
         Some(Self { fields: databases.chain(own).collect(), counted_databases: Some(sizes.len()) })
     }
 
-    pub(super) const fn is_complete(&self) -> bool {
+    pub(crate) const fn is_complete(&self) -> bool {
         self.counted_databases.is_none()
     }
 
-    pub(super) fn shows_only_first_database(&self) -> bool {
+    pub(crate) fn shows_only_first_database(&self) -> bool {
         self.counted_databases == Some(1)
     }
 
@@ -48,7 +48,7 @@ impl Info {
         self.fields.get(name).map(String::as_str)
     }
 
-    pub(super) fn number(&self, name: &str) -> Option<u64> {
+    pub(crate) fn number(&self, name: &str) -> Option<u64> {
         self.field(name)?.parse().ok()
     }
 
@@ -66,7 +66,7 @@ impl Info {
     }
 
     /// The major and minor version.
-    pub(super) fn version(&self) -> Option<(u32, u32)> {
+    pub(crate) fn version(&self) -> Option<(u32, u32)> {
         self.version_in("redis_version")
     }
 
@@ -76,7 +76,7 @@ impl Info {
     }
 
     /// Checks that it is a single server of at least this version.
-    pub(super) fn check_server(&self, side: Side, (major, minor): (u32, u32)) -> Result<(), CopyError> {
+    pub(crate) fn check_server(&self, side: Side, (major, minor): (u32, u32)) -> Result<(), CopyError> {
         // The second name is Valkey's.
         let mode = self.field("redis_mode").or_else(|| self.field("server_mode"));
         if self.field("cluster_enabled") == Some("1") || matches!(mode, Some("sentinel" | "cluster")) {
@@ -91,52 +91,52 @@ impl Info {
     }
 
     /// The databases that have keys, with the number of these.
-    pub(super) fn databases(&self) -> BTreeMap<u32, u64> {
+    pub(crate) fn databases(&self) -> BTreeMap<u32, u64> {
         self.counts("db", "keys").filter_map(|(number, keys)| Some((number.parse().ok()?, keys))).collect()
     }
 
-    pub(super) fn has_expiring_fields(&self, database: u32) -> bool {
+    pub(crate) fn has_expiring_fields(&self, database: u32) -> bool {
         EXPIRING_FIELDS.into_iter().any(|name| self.count(&format!("db{database}"), name) > 0)
     }
 
-    pub(super) fn can_expire_fields(&self) -> bool {
+    pub(crate) fn can_expire_fields(&self) -> bool {
         // Every Valkey reports Redis 7.2.
         self.version() >= Some((7, 4)) || self.version_in("valkey_version") >= Some((9, 0))
     }
 
     /// How many keys a scan that has just ended must have found. On a full disk, the cluster still counts those that have expired.
-    pub(super) fn least_scanned_keys(&self, database: u32) -> u64 {
+    pub(crate) fn least_scanned_keys(&self, database: u32) -> u64 {
         let [keys, expiring] = ["keys", "expires"].map(|name| self.count(&format!("db{database}"), name));
         if self.field("aof_last_write_status") == Some("ok") { keys } else { keys.saturating_sub(expiring) }
     }
 
     /// The commands that it has run since it started, and how often.
-    pub(super) fn calls(&self) -> impl Iterator<Item = (&str, u64)> {
+    pub(crate) fn calls(&self) -> impl Iterator<Item = (&str, u64)> {
         self.counts("cmdstat_", "calls")
     }
 
-    pub(super) fn eviction_policy(&self) -> Option<String> {
+    pub(crate) fn eviction_policy(&self) -> Option<String> {
         self.field("maxmemory_policy")
             .filter(|policy| *policy != "noeviction")
             .map(|policy| printable(policy.as_bytes()))
     }
 
-    pub(super) fn is_replica(&self) -> bool {
+    pub(crate) fn is_replica(&self) -> bool {
         self.field("role") == Some("slave")
     }
 
     /// Two clusters of raftd may have the same `run_id`, which only counts their leaders.
-    pub(super) fn is_same_server(&self, other: &Self) -> bool {
+    pub(crate) fn is_same_server(&self, other: &Self) -> bool {
         ["run_id", "raftd_leader"].into_iter().all(|name| self.field(name) == other.field(name))
     }
 
     /// Whether it is a replica that does not follow its primary now.
-    pub(super) fn is_cut_off(&self) -> bool {
+    pub(crate) fn is_cut_off(&self) -> bool {
         self.field("master_link_status") == Some("down")
     }
 
     /// Whether the server has certainly been written to. A save or a failover lowers the count, and a replica counts expiry too.
-    pub(super) fn has_writes_since(&self, before: &Self) -> bool {
+    pub(crate) fn has_writes_since(&self, before: &Self) -> bool {
         let changes = |info: &Self| info.number("rdb_changes_since_last_save").or_else(|| info.number("raftd_changes"));
         self.field("role") == Some("master") && changes(self) > changes(before)
     }

@@ -10,7 +10,7 @@ use tokio::net::TcpStream;
 use crate::flags::security;
 
 /// Reads the CA that verifies a source, and the client's certificate and key. Without a CA there is no TLS.
-pub(super) fn certificates(
+pub(crate) fn certificates(
     ca: Option<&Path>,
     identity: Option<&(PathBuf, PathBuf)>,
 ) -> Result<Option<Certificates>, String> {
@@ -24,7 +24,7 @@ pub(super) fn certificates(
     Ok(Some(certificates))
 }
 
-pub(super) async fn open(address: &str, tls: Option<&dyn Encryption>) -> io::Result<Stream> {
+pub(crate) async fn open(address: &str, tls: Option<&dyn Encryption>) -> io::Result<Stream> {
     let stream = Stream::tcp(TcpStream::connect(address).await?)?;
     let Some(tls) = tls else { return Ok(stream) };
     tls.connect(stream, kv_client::host_of(address).unwrap_or(address).trim_matches(['[', ']'])).await

@@ -42,18 +42,18 @@ impl Default for Findings {
 }
 
 impl Findings {
-    pub(super) fn naming_many() -> Self {
+    pub(crate) fn naming_many() -> Self {
         Self { max_named: MAX_LISTED, ..Self::default() }
     }
 
-    pub(super) fn add(&mut self, database: u32, key: &[u8], finding: &str) {
+    pub(crate) fn add(&mut self, database: u32, key: &[u8], finding: &str) {
         self.count += 1;
         if self.named.len() < self.max_named {
             self.named.push(format!("{} in database {database} {finding}", printable(key)));
         }
     }
 
-    pub(super) const fn is_empty(&self) -> bool {
+    pub(crate) const fn is_empty(&self) -> bool {
         self.count == 0
     }
 }
@@ -102,7 +102,7 @@ impl From<CopyError> for CommandError {
 }
 
 impl CopyError {
-    pub(super) fn into_command_error(self, has_written: bool) -> CommandError {
+    pub(crate) fn into_command_error(self, has_written: bool) -> CommandError {
         let of_kind = |kind| CommandError::new(kind, "");
         let failed = match &self {
             Self::Usage(_) => of_kind(FailureKind::Usage),

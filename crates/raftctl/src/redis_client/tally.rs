@@ -4,7 +4,7 @@ use crate::output::tally::{Shared, Supervisor, Wakeup};
 use crate::output::units;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Phase {
+pub(crate) enum Phase {
     #[default]
     Connecting,
     Checking,
@@ -16,12 +16,12 @@ pub(super) enum Phase {
 pub(crate) struct Tally {
     phase: Phase,
     /// The keys that the phase has passed, and those that the source had at the start.
-    pub(super) keys: u64,
+    pub(crate) keys: u64,
     total_keys: u64,
-    pub(super) size_bytes: u64,
-    pub(super) reconnects: u64,
+    pub(crate) size_bytes: u64,
+    pub(crate) reconnects: u64,
     /// Whether a write was sent.
-    pub(super) has_written: bool,
+    pub(crate) has_written: bool,
 }
 
 impl Tally {
@@ -39,13 +39,13 @@ impl Tally {
 pub(crate) type SharedTally = Shared<Tally>;
 
 impl SharedTally {
-    pub(super) fn begin(&self, phase: Phase, total_keys: u64) {
+    pub(crate) fn begin(&self, phase: Phase, total_keys: u64) {
         self.change(|tally| (tally.phase, tally.keys, tally.total_keys) = (phase, 0, total_keys));
     }
 }
 
 /// Shows the progress until Ctrl-C or SIGTERM.
-pub(super) async fn supervise(tally: &SharedTally) {
+pub(crate) async fn supervise(tally: &SharedTally) {
     let mut supervisor = Supervisor::new();
     while supervisor.wait().await == Wakeup::LineIsDue {
         supervisor.show(&tally.read().line());

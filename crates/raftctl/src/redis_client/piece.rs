@@ -36,7 +36,7 @@ pub(crate) enum Piece {
 
 impl Piece {
     /// The sizes of the strings that a user has stored.
-    pub(super) fn sizes_bytes(&self) -> Vec<u64> {
+    pub(crate) fn sizes_bytes(&self) -> Vec<u64> {
         let size_bytes = |bytes: &Bytes| bytes.len() as u64;
         match self {
             Self::Value(value) => vec![size_bytes(value)],
