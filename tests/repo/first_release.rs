@@ -45,8 +45,8 @@ const IMPORTERS: &[&str] = &[
     "kv-client/src/call/request.rs",
     "kv-client/src/watch/cursor.rs",
     "kv-client/src/watch/transport.rs",
-    "raftctl/src/commands/txn.rs",
-    "raftctl/src/commands/watch.rs",
+    "raftctl/src/commands/keys/txn.rs",
+    "raftctl/src/commands/coordination/watch.rs",
     // The small database serves only these.
     "mini-raftd/src/",
     // Released items that have them in their signatures.

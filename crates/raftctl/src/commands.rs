@@ -1,7 +1,8 @@
-//! The table of commands. Each file below holds a few related commands, from their rows to their output.
+//! The table of commands. Each folder is a group of `help`, and each file holds a few related commands, from their rows to
+//! their output. The commands about `raftctl` itself are beside the folders.
 //!
 //! To add a command, write three things in one of these files, or in a new one that `GROUPS` lists;
-//! `compact.rs` is the shortest example:
+//! `revisions/compact.rs` is the shortest example:
 //!
 //! 1. a row in `COMMANDS`, from which parsing, help, completion and the command reference are derived,
 //! 2. a type for its arguments that implements [`Command`](crate::spec::Command), and
@@ -10,34 +11,66 @@
 //! A command sends the first release's form of a request whenever that form can express it, so that it works with servers of
 //! every release.
 
-pub(crate) mod backup;
-pub(crate) mod bench;
-mod clients;
-mod compact;
-pub(crate) mod completions;
-mod du;
-pub(crate) mod hash;
-pub(crate) mod health;
-pub(crate) mod help;
-mod history;
-mod import;
-pub(crate) mod kv;
-pub(crate) mod lease;
-pub(crate) mod lock;
-mod log;
-pub(crate) mod member;
-pub(crate) mod range;
-mod record;
-mod redis_copy;
-pub(crate) mod repl;
-mod revert;
-pub(crate) mod status;
-pub(crate) mod top;
-mod transfer;
-pub(crate) mod txn;
-mod user;
-pub(crate) mod watch;
+/// Start here: `get`, `set`, `scan`, `del` and `txn`.
+pub(crate) mod keys {
+    pub(crate) mod kv;
+    pub(crate) mod range;
+    pub(crate) mod txn;
+}
 
+pub(crate) mod coordination {
+    pub(crate) mod lease;
+    pub(crate) mod lock;
+    pub(crate) mod watch;
+}
+
+mod revisions {
+    pub(super) mod compact;
+    pub(super) mod history;
+    pub(super) mod revert;
+}
+
+pub(crate) mod inspection {
+    pub(crate) mod bench;
+    pub(super) mod clients;
+    pub(super) mod du;
+    mod feed;
+    pub(crate) mod hash;
+    pub(crate) mod health;
+    pub(super) mod log;
+    pub(super) mod record;
+    mod replication;
+    pub(crate) mod status;
+    pub(crate) mod top;
+}
+
+pub(crate) mod admin {
+    pub(crate) mod member;
+    pub(super) mod user;
+}
+
+/// The data movers. With `revert`, they are a third of this crate, and nothing else needs them.
+pub(crate) mod copies {
+    pub(crate) mod backup;
+    pub(super) mod batches;
+    mod etcd;
+    pub(super) mod export;
+    pub(super) mod file;
+    pub(super) mod import;
+    mod overload;
+    mod redis;
+}
+
+pub(crate) mod completions;
+pub(crate) mod help;
+pub(crate) mod repl;
+
+use self::admin::{member, user};
+use self::coordination::{lease, lock, watch};
+use self::copies::{backup, export, import};
+use self::inspection::{bench, clients, du, hash, health, log, record, status, top};
+use self::keys::{kv, range, txn};
+use self::revisions::{compact, history, revert};
 use crate::spec::Spec;
 
 /// The commands that `help` lists under one heading.
@@ -73,7 +106,7 @@ pub(crate) const GROUPS: &[Group] = &[
         ],
     },
     Group { heading: "Members and users", files: &[member::COMMANDS, user::COMMANDS] },
-    Group { heading: "Backups and copies", files: &[backup::COMMANDS, transfer::export::COMMANDS, import::COMMANDS] },
+    Group { heading: "Backups and copies", files: &[backup::COMMANDS, export::COMMANDS, import::COMMANDS] },
     Group { heading: "Help and the REPL", files: &[help::COMMANDS, completions::COMMANDS, repl::COMMANDS] },
 ];
 

@@ -24,8 +24,8 @@ mod text_tests;
 pub mod bench {
     use kv_client::{ClientConfig, Consistency, Error, Options};
 
-    use crate::commands::bench::{Measured, measure};
-    pub use crate::commands::bench::{Mix, Plan};
+    use crate::commands::inspection::bench::{Measured, measure};
+    pub use crate::commands::inspection::bench::{Mix, Plan};
 
     /// Runs `plan`. Failed operations are counted, not retried.
     ///
@@ -105,7 +105,7 @@ pub mod text {
 pub mod txn {
     use kv_client::Transaction;
 
-    use crate::commands::txn::syntax;
+    use crate::commands::keys::txn::syntax;
 
     /// Parses a transaction that a [`Transaction`] can express.
     ///

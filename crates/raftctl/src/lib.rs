@@ -14,31 +14,28 @@
 //! 3. The command's file in `commands/` turns these arguments into a value, runs it against the cluster, and returns a report.
 //! 4. [`output`] writes the report, or the error, as text or JSON.
 //!
-//! `spec.rs` defines what a command must provide, and `commands.rs` explains how to add one. `compat/` holds the types that
-//! earlier releases made public. Nothing but this file imports it.
+//! `spec.rs` defines what a command must provide, and `commands.rs` explains how to add one. A first reading can skip what moves
+//! data in bulk: `commands/copies/`, `commands/revisions/revert/` and `redis_client/`. `compat/` holds the types that earlier
+//! releases made public. Nothing but this file imports it.
 //!
 //! The JSON fields and their order, the kinds of errors and the exit codes are a contract with programs. The tests state them
 //! literally.
 
 mod arguments;
-mod batches;
 mod commands;
 mod compat;
 mod dial;
 mod error;
 mod extra;
-mod feed;
 pub mod flags;
 mod hints;
 mod outage;
 pub mod output;
-mod overload;
 mod part_file;
 mod password;
 mod platform;
 mod redis_client;
 mod redis_data;
-mod replication;
 mod run;
 mod server_texts;
 mod session;

@@ -1,6 +1,7 @@
 //! Writes the results of commands as text or JSON, and flushes each one, so that readers see it at once.
 
 pub(crate) mod escape;
+pub(crate) mod expiry;
 pub(crate) mod json;
 pub(crate) mod tally;
 pub(crate) mod text;
@@ -215,7 +216,7 @@ fn error_text(error: &CommandError, has_colour: bool) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::commands::kv::Swapped;
+    use crate::commands::keys::kv::Swapped;
     use crate::error::FailureKind;
 
     fn written(form: Form, terminal: Terminal, outcome: &Outcome) -> (String, String, Exit) {

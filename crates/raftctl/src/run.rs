@@ -19,7 +19,7 @@ use crate::spec::{Invocation, Mode};
 #[must_use]
 pub fn run_as_program() -> ExitCode {
     let arguments: Vec<OsString> = std::env::args_os().collect();
-    match commands::lock::guard::take_over(&arguments) {
+    match commands::coordination::lock::guard::take_over(&arguments) {
         Some(status) => ExitCode::from(status),
         None => run(arguments),
     }

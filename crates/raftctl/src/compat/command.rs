@@ -6,23 +6,23 @@ use std::time::Duration;
 use kv_client::{Keys, LeaseChoice, LeaseId, MemberChange, Transaction, WatchRequest};
 
 use super::failure::{Failure, FailureKind};
-use crate::commands::backup::Backup;
-use crate::commands::bench::Plan;
+use crate::commands::admin::member::{Member, TransferLeadership};
 use crate::commands::completions::Completions;
 pub use crate::commands::completions::Shell;
-use crate::commands::hash::CompareHashes;
-use crate::commands::health::CheckHealth;
+use crate::commands::coordination::lease::Lease;
+use crate::commands::coordination::watch::Watch;
+use crate::commands::copies::backup::Backup;
 use crate::commands::help::Help;
-pub use crate::commands::kv::ValueSource;
-use crate::commands::kv::{CompareAndSwap, Get, Increment, RAW_RUNS_ALONE, STANDARD_INPUT_RUNS_ALONE, Set};
-use crate::commands::lease::Lease;
-use crate::commands::member::{Member, TransferLeadership};
-use crate::commands::range::{Delete, Scan};
+use crate::commands::inspection::bench::Plan;
+use crate::commands::inspection::hash::CompareHashes;
+use crate::commands::inspection::health::CheckHealth;
+use crate::commands::inspection::status::ShowStatus;
+use crate::commands::inspection::top::Top;
+pub use crate::commands::keys::kv::ValueSource;
+use crate::commands::keys::kv::{CompareAndSwap, Get, Increment, RAW_RUNS_ALONE, STANDARD_INPUT_RUNS_ALONE, Set};
+use crate::commands::keys::range::{Delete, Scan};
+use crate::commands::keys::txn::Transact;
 pub use crate::commands::repl::ShellCommand;
-use crate::commands::status::ShowStatus;
-use crate::commands::top::Top;
-use crate::commands::txn::Transact;
-use crate::commands::watch::Watch;
 use crate::spec::{self, Invocation};
 
 /// A valid command.

@@ -32,7 +32,7 @@ pub use self::line::Typed;
 use self::observer::Observer;
 use self::quoting_checks::QuotingMistake;
 use super::{caution, script};
-use crate::commands::range::confirm_delete::ConfirmDelete;
+use crate::commands::keys::range::confirm_delete::ConfirmDelete;
 use crate::commands::repl::{Clear, ShellCommand};
 use crate::error::{CommandError, Exit, FailureKind};
 use crate::flags::Flags;

@@ -1,6 +1,6 @@
 //! `get --raw` in the REPL. A prompt follows the value, so it needs a line end, and must not control the terminal.
 
-use crate::commands::kv::{Get, Got};
+use crate::commands::keys::kv::{Get, Got};
 use crate::error::CommandError;
 use crate::output::escape::escape_controls;
 use crate::output::json::Json;
