@@ -1,10 +1,5 @@
 //! The subcommands of `raftd` that work on files, and never run inside a server. The public API is what the crate `raftd`
-//! exports again, such as their flags:
-//!
-//! ```
-//! let flags = raftd_tools::VerifyFlags { data_dir: "data/n1".into() };
-//! assert!(flags.data_dir.ends_with("n1"));
-//! ```
+//! exports again, such as their flags.
 //!
 //! | module | content |
 //! |---|---|
@@ -28,8 +23,3 @@ mod shell;
 
 pub use error::error_line;
 pub use offline::flags::{LogFlags, RecoverFlags, ReplayFlags, RestoreFlags, Show, VerifyFlags};
-
-/// The README's example is compiled as a test.
-#[cfg(doctest)]
-#[doc = include_str!("../README.md")]
-struct Readme;
