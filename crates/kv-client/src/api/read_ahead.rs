@@ -48,7 +48,7 @@ struct Transfer {
     request: TransferRequest,
     /// The oldest first.
     in_flight: VecDeque<Sent>,
-    window: Window,
+    window: ReadAheadWindow,
 }
 
 /// A request in flight.
@@ -74,7 +74,8 @@ impl ReadAhead {
             // An ordinary request opens the connection, and logs in.
             let connection = client.shared.pool.open_connection(address)?;
             let request = TransferRequest { id: client.shared.state.draw_client_id().0, first: part, ordinal: 0 };
-            self.transfer = Some(Transfer { connection, request, in_flight: VecDeque::new(), window: Window::new() });
+            self.transfer =
+                Some(Transfer { connection, request, in_flight: VecDeque::new(), window: ReadAheadWindow::new() });
         }
         let response = self.transfer.as_mut()?.next(client, deadline).await;
         if response.is_some() {
@@ -128,13 +129,13 @@ fn size_bytes(body: &ResponseBody, payload: &Bytes) -> usize {
 
 /// How many parts are in flight. It follows the pace of the link or of a slower reader, and at most doubles with each round trip.
 #[derive(Debug)]
-struct Window {
+struct ReadAheadWindow {
     parts: usize,
     largest_bytes: usize,
     shortest_latency: Duration,
 }
 
-impl Window {
+impl ReadAheadWindow {
     const fn new() -> Self {
         Self { parts: MIN_PARTS, largest_bytes: 1, shortest_latency: Duration::MAX }
     }
@@ -160,7 +161,7 @@ mod tests {
     fn read(part_bytes: usize, bytes_per_second: f64, round_trips_per_part: u32) -> (f64, usize) {
         let round_trip = Duration::from_millis(120);
         let on_the_wire = Duration::from_secs_f64(part_bytes as f64 / bytes_per_second);
-        let (mut window, mut in_flight) = (Window::new(), VecDeque::new());
+        let (mut window, mut in_flight) = (ReadAheadWindow::new(), VecDeque::new());
         let (mut now, mut most_parts) = (Duration::ZERO, 0);
         for _ in 0..2_000 {
             while in_flight.len() < window.parts {

@@ -11,7 +11,7 @@ use kv_store::{Command, MAX_ENVELOPE_BYTES, Query, ReadOptions, Revision};
 use postcard::ser_flavors::Size;
 
 use crate::call::handshake::later;
-use crate::call::session::{MAX_SESSIONS, Ticket};
+use crate::call::session::{MAX_SESSIONS, SequenceTicket};
 use crate::call::state::ClientState;
 use crate::error::{Error, ErrorKind};
 use crate::net::slots::Kind;
@@ -72,7 +72,7 @@ pub enum When {
 #[derive(Debug)]
 pub struct SessionWrite {
     content: WriteForm,
-    sealed: Option<(Ticket, Bytes)>,
+    sealed: Option<(SequenceTicket, Bytes)>,
 }
 
 #[derive(Debug)]
@@ -85,7 +85,7 @@ enum WriteForm {
 #[derive(Debug)]
 pub struct AuthChange {
     change: Change,
-    ticket: Option<Ticket>,
+    ticket: Option<SequenceTicket>,
 }
 
 impl CallRequest {
@@ -263,7 +263,7 @@ impl CallRequest {
     }
 
     /// Lets the next attempt of a write make a new envelope. Returns the sequence that the store has refused.
-    pub(crate) fn unseal(&mut self) -> Option<Ticket> {
+    pub(crate) fn unseal(&mut self) -> Option<SequenceTicket> {
         match self {
             Self::Write(write) => write.sealed.take().map(|(ticket, _)| ticket),
             Self::Read { .. }
@@ -319,7 +319,7 @@ impl SessionWrite {
 }
 
 /// The next sequence of one of the client's sessions.
-fn take_ticket(client: &ClientState, kind: Kind, deadline: Instant, now: Instant) -> Result<Ticket, Error> {
+fn take_ticket(client: &ClientState, kind: Kind, deadline: Instant, now: Instant) -> Result<SequenceTicket, Error> {
     let time = client.cluster().time(now);
     let deadline = later(time, deadline.saturating_duration_since(now));
 

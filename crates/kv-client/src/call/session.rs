@@ -46,7 +46,7 @@ struct Session {
 /// A write's sequence in its session, for as long as its response matters. Once it is dropped, also because the caller has
 /// stopped waiting, the next write releases the reply that the store keeps.
 #[derive(Debug)]
-pub(crate) struct Ticket {
+pub(crate) struct SequenceTicket {
     header: SessionHeader,
     sessions: Sessions,
 }
@@ -68,9 +68,9 @@ impl Sessions {
         deadline: Stamp,
         max_sessions: usize,
         draw: impl FnOnce() -> ClientId,
-    ) -> Result<Ticket, Error> {
+    ) -> Result<SequenceTicket, Error> {
         if self.end_with_each_write {
-            return Ok(Ticket { header: SessionHeader::only(draw(), now, deadline), sessions: self.clone() });
+            return Ok(SequenceTicket { header: SessionHeader::only(draw(), now, deadline), sessions: self.clone() });
         }
 
         let mut live = self.lock();
@@ -91,7 +91,7 @@ impl Sessions {
             }
         };
 
-        Ok(Ticket { header, sessions: self.clone() })
+        Ok(SequenceTicket { header, sessions: self.clone() })
     }
 
     /// Uses the session `client` no more: the store does not know it.
@@ -132,14 +132,14 @@ impl Session {
     }
 }
 
-impl Ticket {
+impl SequenceTicket {
     /// The header of the envelope, the same in every attempt.
     pub(crate) const fn header(&self) -> &SessionHeader {
         &self.header
     }
 }
 
-impl Drop for Ticket {
+impl Drop for SequenceTicket {
     fn drop(&mut self) {
         let mut live = self.sessions.lock();
         if let Some(session) = live.iter_mut().find(|session| session.client == self.header.client) {
@@ -154,11 +154,11 @@ mod tests {
 
     const WINDOW: u64 = kv_store::SESSION_WINDOW_NS;
 
-    fn begin(sessions: &Sessions, now: u64, id: u64) -> Ticket {
+    fn begin(sessions: &Sessions, now: u64, id: u64) -> SequenceTicket {
         sessions.begin(Stamp(now), Stamp(now + 5), MAX_SESSIONS, || ClientId(id)).unwrap()
     }
 
-    fn place(ticket: &Ticket) -> (u64, u64, u64) {
+    fn place(ticket: &SequenceTicket) -> (u64, u64, u64) {
         (ticket.header.client.0, ticket.header.sequence, ticket.header.lowest_unanswered)
     }
 
@@ -235,7 +235,7 @@ mod tests {
     fn writes_in_flight_are_bounded() {
         let sessions = Sessions::default();
         let most = MAX_SPREAD * MAX_SESSIONS as u64;
-        let tickets: Vec<Ticket> = (0..most).map(|id| begin(&sessions, 0, id)).collect();
+        let tickets: Vec<SequenceTicket> = (0..most).map(|id| begin(&sessions, 0, id)).collect();
         let refused = sessions.begin(Stamp(0), Stamp(1), MAX_SESSIONS, || ClientId(1)).unwrap_err();
         assert_eq!((refused.kind(), refused.maybe_applied()), (ErrorKind::Overloaded, false));
         drop(tickets);
