@@ -18,7 +18,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-pub(crate) use self::audit::Trail;
+pub(crate) use self::audit::AuditTrail;
 pub(crate) use self::samples::{Candidate, Samples};
 pub(crate) use self::slow_log::SlowEntry;
 use self::slow_log::SlowLog;
@@ -49,7 +49,7 @@ pub(crate) struct Running {
     pub(crate) written_bytes: usize,
     /// The requests of the transaction, if it is an `EXEC`.
     pub(crate) queued: Vec<Vec<Bytes>>,
-    pub(crate) trail: Trail,
+    pub(crate) trail: AuditTrail,
 }
 
 /// The requests of one round or one batch that have the same dependency.

@@ -31,7 +31,7 @@ mod strings;
 use redis_state::layout;
 
 pub(crate) use self::collection::Version;
-pub(crate) use self::core::{Collection, Db, Mark, NOTIFICATIONS};
+pub(crate) use self::core::{Collection, CommandMark, Db, NOTIFICATIONS};
 pub(crate) use self::effects::{Effect, End, Key, Popped, Wait};
 pub(crate) use self::events::{Class, Classes};
 pub(crate) use self::layout::{DATABASES, Kind, Region, SCRIPTS};

@@ -22,7 +22,7 @@ use redis_resp::Reply;
 use redis_script::{Interpreter, Version};
 use redis_state::Draft;
 
-pub(crate) use self::admission::{Admission, SPARE_BYTES};
+pub(crate) use self::admission::{SPARE_BYTES, WriteAdmission};
 use self::invalidation::Caches;
 use self::monitoring::{Moment, Monitors};
 pub(crate) use self::profiles::Profile;
@@ -72,7 +72,7 @@ pub(crate) struct Server {
     pub(crate) postponed: Postponed,
     /// The clients that write while the log is over its budget.
     pub(crate) turns: Turns,
-    pub(crate) admission: Admission,
+    pub(crate) admission: WriteAdmission,
     /// What is left of [`SPARE_BYTES`] since the log was last within its budget.
     pub(crate) spare_bytes: usize,
     /// The clients whose node is about to stop.
@@ -189,7 +189,7 @@ impl Server {
             runnable: VecDeque::new(),
             postponed: Postponed::default(),
             turns: Turns::default(),
-            admission: Admission::Granted,
+            admission: WriteAdmission::Granted,
             spare_bytes: SPARE_BYTES,
             leaving: BTreeSet::new(),
             stage: Stage::Serving,

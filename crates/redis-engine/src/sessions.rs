@@ -25,4 +25,4 @@ pub(crate) use self::presence::MIN_TIMEOUT;
 pub use self::presence::{Contact, Doubt, Presence};
 pub(crate) use self::records::{FREE_RECORDED_BYTES, History, MAX_RECORDED_BYTES, Record};
 pub use self::session::{InputBudget, Session};
-pub(crate) use self::trail::{Step, Trail};
+pub(crate) use self::trail::{SessionTrail, Step};

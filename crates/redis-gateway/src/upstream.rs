@@ -13,7 +13,7 @@ use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::Instant;
 
 use crate::node::{Caller, ClientGuard};
-use crate::window::Window;
+use crate::window::ReadWindow;
 
 /// With so many events that the upstream has not taken, connections stop reading their sockets.
 pub(crate) const MAX_EVENTS: usize = 256;
@@ -81,7 +81,7 @@ pub(crate) struct Mailbox {
     /// Notified for a delivery that closes at once, which must not wait behind a write.
     pub(crate) killed: Notify,
     /// Takes the credits, which must not wait behind a write either.
-    pub(crate) window: Window,
+    pub(crate) window: ReadWindow,
     /// Takes the usage, if this is the mailbox of a socket. It must not outlive its connection.
     guard: Option<Weak<dyn ClientGuard>>,
     /// Its requests and written bytes at earlier executors, and with this one.

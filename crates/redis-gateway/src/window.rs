@@ -24,7 +24,7 @@ impl Advance {
 }
 
 #[derive(Debug, Default)]
-pub(crate) struct Window {
+pub(crate) struct ReadWindow {
     used_bytes: Cell<usize>,
     /// Present if the connection is relayed.
     advance: OnceCell<Rc<Advance>>,
@@ -36,7 +36,7 @@ pub(crate) struct Window {
     credited: Notify,
 }
 
-impl Window {
+impl ReadWindow {
     /// Lets it go beyond its own size from now on.
     pub(crate) fn share(&self, advance: &Rc<Advance>) {
         advance.used_bytes.update(|used_bytes| used_bytes + self.excess_bytes());
@@ -101,7 +101,7 @@ impl Window {
     }
 }
 
-impl Drop for Window {
+impl Drop for ReadWindow {
     fn drop(&mut self) {
         self.set_used_bytes(0);
     }
@@ -120,8 +120,8 @@ mod tests {
     }
 
     /// Returns an empty window whose last credit has taken this time.
-    async fn credited_after(time: Duration, advance: &Rc<Advance>) -> Window {
-        let window = Window::default();
+    async fn credited_after(time: Duration, advance: &Rc<Advance>) -> ReadWindow {
+        let window = ReadWindow::default();
         window.share(advance);
         window.spend(WINDOW_BYTES);
         tokio::time::advance(time).await;

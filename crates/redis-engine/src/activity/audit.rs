@@ -5,13 +5,13 @@ use bytes::Bytes;
 use crate::reports::{AuditRecord, Verdict};
 
 #[derive(Debug, Default)]
-pub(crate) struct Trail {
+pub(crate) struct AuditTrail {
     records: Vec<AuditRecord>,
     /// Includes those that were undone.
     size_bytes: usize,
 }
 
-impl Trail {
+impl AuditTrail {
     pub(crate) const fn len(&self) -> usize {
         self.records.len()
     }

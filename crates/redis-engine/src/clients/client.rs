@@ -11,7 +11,7 @@ use super::outgoing::Outgoing;
 use crate::environment::{Peer, User};
 use crate::error::Result;
 use crate::limits::CONNECTION_BYTES;
-use crate::sessions::{Edit, Step, Trail};
+use crate::sessions::{Edit, SessionTrail, Step};
 use crate::topology::Entrance;
 
 #[derive(Debug)]
@@ -19,7 +19,7 @@ pub(crate) struct Client {
     /// What `CLIENT ID` reports. Unlike its [`ClientId`](crate::ClientId), it stays the same at the next executor.
     pub(crate) number: u64,
     /// Present if it has a session.
-    pub(crate) trail: Option<Trail>,
+    pub(crate) trail: Option<SessionTrail>,
     pub(crate) peer: Peer,
     /// A follower of release 0.1.2 does not report it.
     pub(crate) entrance: Option<Entrance>,

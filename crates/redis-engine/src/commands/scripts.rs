@@ -12,7 +12,7 @@ use redis_script::{
 use super::introspection::help;
 use crate::args::Args;
 use crate::command::{ADMIN, AUDITED, Keys, NO_KEYS, NO_SCRIPT, WRITE, data, server};
-use crate::db::{Db, Mark};
+use crate::db::{CommandMark, Db};
 use crate::error::{DISK_FULL, Error, OUT_OF_MEMORY, Result};
 use crate::limits::MAX_SCRIPT_TIME;
 use crate::server::{Command, Server};
@@ -122,7 +122,7 @@ struct Script<'a> {
     is_read_only: bool,
     /// A script that has begun to write may finish, even if that fills the store.
     may_grow: bool,
-    mark: Mark,
+    mark: CommandMark,
     /// The last error of a command, if it is not counted yet.
     last_error: Option<Bytes>,
     /// Whether it has caught the error of a write that must wait, and has called another command.

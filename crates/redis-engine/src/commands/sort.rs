@@ -9,7 +9,7 @@ use redis_resp::parse_double;
 
 use crate::args::Args;
 use crate::command::{FIRST, GROW, Keys, QUIET, SOURCES, large};
-use crate::db::{Class, Db, End, Kind, Mark, Version};
+use crate::db::{Class, CommandMark, Db, End, Kind, Version};
 use crate::error::{Error, Result, SYNTAX, WRONG_TYPE};
 use crate::response::{Response, Shape};
 use crate::server::Command;
@@ -54,7 +54,7 @@ type Found<'a> = Option<Cow<'a, [u8]>>;
 /// The lookups of one command. Patterns multiply elements, so a short request could otherwise take hours and all memory.
 struct Lookups {
     /// The moment before the first. The notifications of misses since then wait in memory.
-    mark: Mark,
+    mark: CommandMark,
 }
 
 impl Lookups {

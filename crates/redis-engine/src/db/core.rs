@@ -96,7 +96,7 @@ pub(crate) struct Collection {
 
 /// The moment before a command.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Mark {
+pub(crate) struct CommandMark {
     draft: redis_state::Mark,
     size_bytes: u64,
     effects: usize,
@@ -179,8 +179,8 @@ impl Db {
         self.last_writes.begin_request();
     }
 
-    pub(crate) const fn mark(&self) -> Mark {
-        Mark {
+    pub(crate) const fn mark(&self) -> CommandMark {
+        CommandMark {
             draft: self.draft.mark(),
             size_bytes: self.draft.tree().size_bytes(),
             effects: self.effects.len(),
@@ -189,30 +189,30 @@ impl Db {
         }
     }
 
-    pub(crate) const fn has_changed_since(&self, mark: Mark) -> bool {
+    pub(crate) const fn has_changed_since(&self, mark: CommandMark) -> bool {
         self.draft.bytes_since(mark.draft) > 0
     }
 
     /// What was written since `mark`, and by how much the data has shrunk.
-    pub(crate) const fn changed_bytes_since(&self, mark: Mark) -> usize {
+    pub(crate) const fn changed_bytes_since(&self, mark: CommandMark) -> usize {
         let deleted_bytes = mark.size_bytes.saturating_sub(self.draft.tree().size_bytes());
         self.draft.bytes_since(mark.draft) + deleted_bytes as usize
     }
 
     /// Whether a database was flushed or swapped since `mark`, or many keys or elements were deleted.
-    pub(crate) fn has_deleted_much_since(&self, mark: Mark) -> bool {
+    pub(crate) fn has_deleted_much_since(&self, mark: CommandMark) -> bool {
         const MANY_PAIRS: u64 = 1_000;
         let deleted = self.draft.deleted_since(mark.draft);
         let mut effects = self.effects.iter().skip(mark.effects);
         deleted >= MANY_PAIRS || (deleted > 0 && effects.any(|effect| matches!(effect, Effect::Flushed(_))))
     }
 
-    pub(crate) fn sign(&mut self, mark: Mark, signature: &Signature<'_>) {
+    pub(crate) fn sign(&mut self, mark: CommandMark, signature: &Signature<'_>) {
         self.draft.sign(mark.draft, signature);
     }
 
     /// Checks that the changes since `mark` may stay.
-    pub(crate) fn check_changes(&self, mark: Mark) -> Result<()> {
+    pub(crate) fn check_changes(&self, mark: CommandMark) -> Result<()> {
         if self.is_denied {
             return Err(KEY_DENIED);
         }
@@ -239,7 +239,7 @@ impl Db {
     }
 
     /// Undoes all that has happened since `mark`, and returns its expiries and misses, which have happened all the same.
-    pub(super) fn undo(&mut self, mark: Mark) -> Vec<Effect> {
+    pub(super) fn undo(&mut self, mark: CommandMark) -> Vec<Effect> {
         let has_happened =
             |effect: &Effect| matches!(effect, Effect::Expired(_) | Effect::FieldsExpired(..) | Effect::Missed(_));
         let undone = self.effects.drain(mark.effects..).filter(has_happened).collect();
@@ -318,12 +318,12 @@ impl Db {
         self.effects.push(Effect::Published { is_shard, channel, message, receivers: None });
     }
 
-    pub(crate) fn has_published_since(&self, mark: Mark) -> bool {
+    pub(crate) fn has_published_since(&self, mark: CommandMark) -> bool {
         self.channels_since(mark).next().is_some()
     }
 
     /// The channels of the messages since `mark`, each with whether it is a shard channel.
-    pub(crate) fn channels_since(&self, mark: Mark) -> impl Iterator<Item = (bool, &Bytes)> {
+    pub(crate) fn channels_since(&self, mark: CommandMark) -> impl Iterator<Item = (bool, &Bytes)> {
         self.effects.iter().skip(mark.effects).filter_map(|effect| {
             if let Effect::Published { is_shard, channel, .. } = effect { Some((*is_shard, channel)) } else { None }
         })

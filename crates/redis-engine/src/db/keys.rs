@@ -5,7 +5,7 @@ use std::ops::Range;
 use bytes::Bytes;
 use redis_state::names::Action;
 
-use super::core::{Db, Mark};
+use super::core::{CommandMark, Db};
 use super::effects::{Effect, Key};
 use super::events::Class;
 use super::layout::{Head, Kind, Number, Region, deadline_key};
@@ -60,7 +60,7 @@ impl Db {
 
     /// Undoes all that has happened since `mark`. Keys that have expired stay deleted, because the error may say that they are gone.
     /// For the same reason, misses are still published.
-    pub(crate) fn roll_back(&mut self, mark: Mark) {
+    pub(crate) fn roll_back(&mut self, mark: CommandMark) {
         for effect in self.undo(mark) {
             match effect {
                 Effect::Expired(Key { database, name }) => self.in_database(database, |db| {

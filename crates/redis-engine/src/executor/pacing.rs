@@ -1,12 +1,12 @@
 //! Lets all clients together run only as far ahead of the log as that commits in a second (ADR 0070).
 //!
-//! Beyond that *budget*, [writes wait](crate::server::Admission) unexecuted, and get [turns](crate::turns) when commits make room.
+//! Beyond that *budget*, [writes wait](crate::server::WriteAdmission) unexecuted, and get [turns](crate::turns) when commits make room.
 
 use super::Executor;
 use crate::clients::Close;
 use crate::closures::Reason;
 use crate::environment::ClientId;
-use crate::server::{Admission, SPARE_BYTES};
+use crate::server::{SPARE_BYTES, WriteAdmission};
 
 /// What a write adds to the note of its batch. So a request that changes nothing is not free either.
 const RECORD_BYTES: usize = 32;
@@ -52,9 +52,9 @@ impl Executor {
         }
 
         let open_bytes = self.server.db.draft.open_bytes();
-        self.server.admission = Admission::Pending { claim_bytes: 0 };
+        self.server.admission = WriteAdmission::Pending { claim_bytes: 0 };
         let result = run(self);
-        self.server.admission = Admission::Granted;
+        self.server.admission = WriteAdmission::Granted;
 
         let written_bytes = self.server.db.draft.open_bytes().saturating_sub(open_bytes);
         self.server.spare_bytes = self.server.spare_bytes.saturating_sub(written_bytes);

@@ -12,7 +12,7 @@ use crate::clients::{Client, Close, Dispatch, Incoming};
 use crate::closures::Reason;
 use crate::environment::{ClientId, Peer};
 use crate::server::{Profile, Stage};
-use crate::sessions::{Edit, Farewell, History, Notice, Point, Saved, SessionId, Ticket, Trail};
+use crate::sessions::{Edit, Farewell, History, Notice, Point, Saved, SessionId, SessionTrail, Ticket};
 
 #[derive(Debug, Default)]
 pub(super) struct Resuming {
@@ -89,7 +89,7 @@ impl Executor {
         let mut client = self.new_client(id, peer);
         let is_new = ticket.saved.step == 0 && ticket.doubt.is_none();
         if is_new {
-            client.trail = Some(Trail { id: ticket.id, may_change_profile: true, ..Trail::default() });
+            client.trail = Some(SessionTrail { id: ticket.id, may_change_profile: true, ..SessionTrail::default() });
             return self.server.clients.insert(id, client);
         }
 
@@ -160,7 +160,7 @@ impl Executor {
         let Replay { saved, profile, replies, edits, closes, may_have_published } = replay;
         client.incoming = Incoming::resumed(ticket.saved.needed_from, saved.needed_from);
         client.has_new_usage = true;
-        client.trail = Some(Trail {
+        client.trail = Some(SessionTrail {
             id: ticket.id,
             last_step: ticket.saved.step,
             replayed_steps: saved.step - ticket.saved.step,
@@ -170,7 +170,7 @@ impl Executor {
             may_change_profile: true,
             blocked: saved.blocked.clone(),
             doubted_bytes: if may_have_published { ticket.received_bytes } else { 0 },
-            ..Trail::default()
+            ..SessionTrail::default()
         });
 
         let server = &mut self.server;

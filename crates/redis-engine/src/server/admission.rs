@@ -16,7 +16,7 @@ const MAX_SPARE_CLAIM_BYTES: usize = 4 << 10;
 
 /// Whether the request that runs may write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Admission {
+pub(crate) enum WriteAdmission {
     /// The log has room, or the request has passed with its first write.
     Granted,
     /// The log is over its budget. The *claim* is the size of all that the client has sent and that has not run.
@@ -53,11 +53,12 @@ impl Demand {
 impl Server {
     /// Whether a request may start. A script may, and asks again for each of its commands.
     pub(crate) fn may_start(&mut self, command: &Command, request: &[Bytes]) -> bool {
-        if self.admission == Admission::Granted {
+        if self.admission == WriteAdmission::Granted {
             return true;
         }
 
-        self.admission = Admission::Pending { claim_bytes: self.client().request_bytes() + request_bytes(request) };
+        self.admission =
+            WriteAdmission::Pending { claim_bytes: self.client().request_bytes() + request_bytes(request) };
         let demand = if command.name == "exec" { self.demand_of_transaction() } else { Demand::of(command) };
         self.decide(demand, &[])
     }
@@ -68,7 +69,7 @@ impl Server {
     }
 
     pub(crate) const fn is_denied(&self) -> bool {
-        matches!(self.admission, Admission::Denied { .. })
+        matches!(self.admission, WriteAdmission::Denied { .. })
     }
 
     fn demand_of_transaction(&mut self) -> Demand {
@@ -81,22 +82,22 @@ impl Server {
 
     /// `call` is what a script has made of its request, and may be much larger.
     fn decide(&mut self, demand: Demand, call: &[Bytes]) -> bool {
-        if let Admission::Pending { claim_bytes } = self.admission
+        if let WriteAdmission::Pending { claim_bytes } = self.admission
             && demand != Demand::Nothing
         {
             let claim_bytes = claim_bytes.max(request_bytes(call));
             let has_spare = self.spare_bytes > 0 && claim_bytes <= MAX_SPARE_CLAIM_BYTES;
 
             let may_pass = demand == Demand::Change && has_spare;
-            self.admission = if may_pass { Admission::Granted } else { Admission::Denied { claim_bytes } };
+            self.admission = if may_pass { WriteAdmission::Granted } else { WriteAdmission::Denied { claim_bytes } };
         }
         !self.is_denied()
     }
 
     /// Keeps a request that was denied until its client's turn.
     pub(crate) fn wait_for_turn(&mut self, request: &[Bytes]) {
-        let Admission::Denied { claim_bytes } = self.admission else { return };
-        self.admission = Admission::Granted;
+        let WriteAdmission::Denied { claim_bytes } = self.admission else { return };
+        self.admission = WriteAdmission::Granted;
 
         self.client().postponed = Some(request.to_vec());
         self.turns.add(self.sender, claim_bytes, self.activity.now);

@@ -2,7 +2,7 @@
 
 use super::{Command, Server};
 use crate::command::{LEADER, LOCAL, NO_KEYS};
-use crate::db::Mark;
+use crate::db::CommandMark;
 use crate::dependency::Dependency;
 
 impl Server {
@@ -13,7 +13,7 @@ impl Server {
     }
 
     /// Notes what a command has relied on, alone or as a part of a request. It began at `mark`.
-    pub(super) fn note_dependency(&mut self, command: &Command, mark: Mark) {
+    pub(super) fn note_dependency(&mut self, command: &Command, mark: CommandMark) {
         let has_written = self.db.has_changed_since(mark);
         let uses_keys_by_name = command.keys != NO_KEYS || command.is(LEADER);
         if has_written && !uses_keys_by_name {

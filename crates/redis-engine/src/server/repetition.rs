@@ -5,7 +5,7 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::Server;
-use crate::db::{Mark, Wait};
+use crate::db::{CommandMark, Wait};
 use crate::dependency::Dependency;
 use crate::sessions::{Blocked, Edit};
 
@@ -36,7 +36,7 @@ impl Server {
     }
 
     /// Whether a subscriber might get a message twice. A request that changes no data has left no record of an earlier run.
-    pub(super) fn may_repeat_message(&mut self, mark: Mark) -> bool {
+    pub(super) fn may_repeat_message(&mut self, mark: CommandMark) -> bool {
         if self.db.has_changed_since(mark) || !self.db.has_published_since(mark) {
             return false;
         }

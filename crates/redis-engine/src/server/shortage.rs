@@ -7,7 +7,7 @@ use crate::activity::Running;
 use crate::clients::{Client, Close, Obstacle};
 use crate::closures::Reason;
 use crate::command::{BLOCKING, SUBSCRIBER};
-use crate::db::Mark;
+use crate::db::CommandMark;
 use crate::environment::ClientId;
 use crate::limits::{MAX_COPIED_BYTES, MAX_UNREAD_BYTES, REQUEST_ROOM_BYTES, SMALL_REPLY_BYTES};
 use crate::reports::Auditing;
@@ -103,7 +103,7 @@ impl Server {
     }
 
     /// The memory that is lacking for what has run since `mark`.
-    pub(crate) fn shortage_for(&self, response: &Response, mark: Mark) -> Option<Obstacle> {
+    pub(crate) fn shortage_for(&self, response: &Response, mark: CommandMark) -> Option<Obstacle> {
         if self.is_in_force(Obstacle::Replies) && response.held_bytes() > SMALL_REPLY_BYTES {
             Some(Obstacle::Replies)
         } else if self.is_in_force(Obstacle::Messages) && self.db.has_published_since(mark) {

@@ -4,11 +4,11 @@
 use redis_state::names::Signature;
 
 use super::{Command, Server};
-use crate::db::Mark;
+use crate::db::CommandMark;
 
 impl Server {
     /// Signs the request that has run since `mark`, if it is a large deletion.
-    pub(super) fn sign_large_deletion(&mut self, command: &Command, mark: Mark) {
+    pub(super) fn sign_large_deletion(&mut self, command: &Command, mark: CommandMark) {
         if !self.db.has_deleted_much_since(mark) {
             return;
         }

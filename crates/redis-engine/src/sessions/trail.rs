@@ -5,7 +5,7 @@ use bytes::Bytes;
 use super::exchange::{Blocked, Checkpoint, Edit, SessionId};
 
 #[derive(Debug, Default)]
-pub(crate) struct Trail {
+pub(crate) struct SessionTrail {
     pub(crate) id: SessionId,
     /// The step that the next one follows.
     pub(crate) last_step: u64,
@@ -37,7 +37,7 @@ pub(crate) struct Step {
     pub(crate) is_recorded: bool,
 }
 
-impl Trail {
+impl SessionTrail {
     /// `queued_from` is where the commands of an open transaction begin in the input.
     pub(crate) fn take_step(&mut self, queued_from: Option<u64>) -> Step {
         let follows = self.last_step;

@@ -42,14 +42,14 @@ const MAX_PREFACE_BYTES: usize = 1 << 30;
 /// What the two ends exchange to measure their link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Signal {
-    Probe(Probe),
+    Probe(LinkProbe),
     /// Returns the latest probe of the other end.
-    Echo(Probe),
+    Echo(LinkProbe),
 }
 
 /// Only its sender gives the fields a meaning.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Probe {
+pub(super) struct LinkProbe {
     /// Since the link was opened.
     pub(super) sent_at_us: u64,
     /// The bytes of clients before it, and how many of them were known to have arrived.
@@ -301,7 +301,7 @@ mod tests {
 
     #[test]
     fn signals_are_frozen_and_have_a_header_that_every_release_reads() {
-        let probe = Probe { sent_at_us: 1, sent_bytes: 3, arrived_bytes: 2 };
+        let probe = LinkProbe { sent_at_us: 1, sent_bytes: 3, arrived_bytes: 2 };
         for (signal, expected) in [
             (Signal::Probe(probe), &b"\x09\0\0\0\x01probe\x01\x03\x02"[..]),
             (Signal::Echo(probe), b"\x08\0\0\0\x01echo\x01\x03\x02"),

@@ -11,7 +11,7 @@ use serde::Serialize;
 use tokio::sync::Notify;
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval};
 
-use super::frames::{self, Probe, Signal};
+use super::frames::{self, LinkProbe, Signal};
 
 /// An idle link sends a probe this often, so that there is something whose loss can be noticed.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(500);
@@ -45,7 +45,7 @@ pub(crate) struct Gauge {
     /// The most that has arrived within one round trip.
     capacity_bytes: Cell<u64>,
     /// The latest probe of the other end, until it is echoed.
-    unanswered: Cell<Option<Probe>>,
+    unanswered: Cell<Option<LinkProbe>>,
     probe_arrived: Notify,
 }
 
@@ -120,11 +120,11 @@ impl Gauge {
         frames::put_signal(header, Signal::Probe(self.next_probe()), out);
     }
 
-    fn next_probe(&self) -> Probe {
+    fn next_probe(&self) -> LinkProbe {
         let sent_bytes = self.sent_bytes.get();
         self.probed_bytes.set(sent_bytes);
         let sent_at_us = self.started.elapsed().as_micros() as u64;
-        Probe { sent_at_us, sent_bytes, arrived_bytes: self.arrived_bytes.get() }
+        LinkProbe { sent_at_us, sent_bytes, arrived_bytes: self.arrived_bytes.get() }
     }
 
     pub(super) fn handle(&self, signal: Signal) {
@@ -137,7 +137,7 @@ impl Gauge {
         }
     }
 
-    fn handle_echo(&self, probe: Probe) {
+    fn handle_echo(&self, probe: LinkProbe) {
         let elapsed = self.started.elapsed().saturating_sub(Duration::from_micros(probe.sent_at_us));
         let in_flight_bytes = probe.sent_bytes.saturating_sub(probe.arrived_bytes);
         self.arrived_bytes.set(probe.sent_bytes);

@@ -93,19 +93,19 @@ impl Excerpt {
     /// The size of the pairs that these excerpts keep in memory and `tree` does not. What several keep counts once. It takes
     /// time in proportion to the result.
     pub fn retained_bytes<'a>(excerpts: impl Iterator<Item = &'a Self>, tree: &Tree) -> usize {
-        let mut survey = Survey { tree, seen: BTreeSet::new() };
-        excerpts.flat_map(|excerpt| &excerpt.nodes).map(|(node, _)| survey.of_node(node)).sum()
+        let mut memory = UnsharedMemory { tree, seen: BTreeSet::new() };
+        excerpts.flat_map(|excerpt| &excerpt.nodes).map(|(node, _)| memory.of_node(node)).sum()
     }
 }
 
 /// Adds up the memory that is no part of a tree.
-struct Survey<'a> {
+struct UnsharedMemory<'a> {
     tree: &'a Tree,
     /// The addresses of the nodes and the long pairs that are counted.
     seen: BTreeSet<usize>,
 }
 
-impl Survey<'_> {
+impl UnsharedMemory<'_> {
     fn of_node(&mut self, node: &Node) -> usize {
         if !self.seen.insert(address(node)) || self.is_in_tree(node) {
             return 0;
