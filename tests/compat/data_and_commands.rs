@@ -1,4 +1,4 @@
-//! Data, commands and formats of earlier releases keep working (rule 11).
+//! Data, commands and formats of earlier releases keep working.
 //!
 //! `cargo xtask upgrade --record` adds a release.
 

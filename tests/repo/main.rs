@@ -8,5 +8,6 @@ mod first_release;
 mod import_direction;
 mod notices;
 mod python_programs;
+mod rule_names;
 mod shell_scripts;
 mod workspace_rules;

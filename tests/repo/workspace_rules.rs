@@ -175,7 +175,7 @@ fn deterministic_crates_ban_clocks_and_random_order() {
         }
     }
     let root = std::fs::read_to_string(workspace_root().join("clippy.toml")).unwrap();
-    assert!(root.contains("std::time::SystemTime::now"), "the wall clock is banned everywhere (rule 6)");
+    assert!(root.contains("std::time::SystemTime::now"), "the wall clock is banned everywhere");
 }
 
 #[test]

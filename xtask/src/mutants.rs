@@ -31,7 +31,7 @@ struct Catalogue {
 #[serde(deny_unknown_fields)]
 pub(crate) struct Mutant {
     name: String,
-    /// Its description in `docs/internals/rules.md`: `B1` or `rule 5`.
+    /// The known fault that it plants or the rule that it breaks, usually by its name in `docs/internals/rules.md`.
     fault: String,
     /// From the root of the workspace.
     file: PathBuf,
@@ -311,7 +311,7 @@ fn table(mutants: &[Mutant], fates: &[Fate]) -> String {
 mod tests {
     use super::*;
 
-    const ONE: &str = "[[mutant]]\nname = 'a'\nfault = 'B1'\nfile = 'f'\nfind = 'x'\nreplace = 'y'\nbreaks = 'it.'\n";
+    const ONE: &str = "[[mutant]]\nname = 'a'\nfault = '§3'\nfile = 'f'\nfind = 'x'\nreplace = 'y'\nbreaks = 'it.'\n";
 
     #[test]
     fn invalid_catalogues_are_rejected() {

@@ -18,7 +18,7 @@ pub enum ErrorKind {
     Overloaded,
     /// The servers' disks are full, or the quota is used up; after space was freed a retry may succeed.
     NoSpace,
-    /// The session expired, and with it the knowledge whether an earlier attempt was applied (rule 8).
+    /// The session expired, and with it the knowledge whether an earlier attempt was applied.
     SessionExpired,
     /// Key, value or request exceeds the servers' limit.
     TooLarge,

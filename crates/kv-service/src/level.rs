@@ -1,4 +1,4 @@
-//! Nothing is proposed above the feature level that this node has applied (rule 14).
+//! Nothing is proposed above the feature level that this node has applied.
 
 use kv_store::api::{RequestError, RequestErrorKind};
 use kv_store::ops::{OPS_LEVEL, Write};

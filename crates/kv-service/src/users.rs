@@ -1,4 +1,4 @@
-//! Users (rule 15): who sends a request, and whether it is served.
+//! Users: who sends a request, and whether it is served.
 //!
 //! The store checks writes when it applies them; this node only names their sender. Everything else is checked here, on
 //! arrival and again when the state is read.

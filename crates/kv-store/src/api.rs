@@ -1,7 +1,7 @@
 //! The messages of clients and servers after the handshake. Frames carry them, postcard-encoded,
 //! as their header; a write's `Envelope` is the frame's raw payload and goes to the log unchanged.
 //!
-//! A wire format (rule 11): variants are only ever appended.
+//! A wire format: variants are only ever appended.
 
 pub use crate::protocol::{
     Backup, BackupPart, BackupPlace, Consistency, LeaderChange, Leadership, MemberAddress, MemberChange, Members,

@@ -1,4 +1,4 @@
-//! Compaction: how much history the leader keeps (rule 9).
+//! Compaction: how much history the leader keeps.
 //!
 //! Owns: the times of revisions, and the decision. Does not own: removing the versions ([`crate::store`]).
 //!

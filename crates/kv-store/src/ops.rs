@@ -17,7 +17,7 @@
 //! assert_eq!(take.validate(), Ok(()));
 //! ```
 //!
-//! All are wire and disk formats (rule 11): variants are only ever appended.
+//! All are wire and disk formats: variants are only ever appended.
 //!
 //! # The first write
 //! It changes two things for good. An empty store moves to revision 1, as in etcd, whose clients take 0 for "none". And

@@ -1,4 +1,4 @@
-//! Sessions (rule 8, §6.3): a command is applied once, however often its envelope is committed.
+//! Sessions (§6.3): a command is applied once, however often its envelope is committed.
 //!
 //! Owns: which requests were applied, and their replies. Does not own: their effect (`execute`).
 //!

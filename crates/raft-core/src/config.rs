@@ -18,9 +18,9 @@ pub(crate) const BATCHING_DELAY: Duration = Duration::from_millis(1);
 pub struct Config {
     /// This server's ID.
     pub id: NodeId,
-    /// Its disk: the server is a member only if the configuration names both (rule 2).
+    /// Its disk: the server is a member only if the configuration names both.
     pub disk: DiskId,
-    /// How often its data directory has been started (rule 3).
+    /// How often its data directory has been started.
     pub incarnation: Incarnation,
     /// T, the minimum election timeout. A follower that heard its leader within this time grants no vote (§4.2.3).
     pub election_timeout_min: Duration,

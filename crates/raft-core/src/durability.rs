@@ -1,4 +1,4 @@
-//! What is durable on this server's disk, and the messages that wait for it (rule 1).
+//! What is durable on this server's disk, and the messages that wait for it.
 //!
 //! All changes of the hard state and the log in one step form one [`Write`]. A message that promises something is held
 //! back here until the write behind the promise is confirmed.

@@ -1,5 +1,5 @@
 //! The effects that a server requests. All of them may be executed at once, in order: what must wait for the disk is
-//! emitted only after the write is confirmed (rule 1).
+//! emitted only after the write is confirmed.
 
 use core::fmt;
 

@@ -3,9 +3,9 @@
 //!
 //! A vote is a promise on disk. Both sides of it (a candidate's own vote, and a vote that is granted) become messages
 //! only once they are durable; until then they wait in `durability`. A vote is for a server with its disk, and reaches
-//! no other process with the same ID (rule 2, `links`).
+//! no other process with the same ID (`links`).
 //!
-//! PreVote and CheckQuorum belong together (rule 12). With PreVote alone, a follower that still hears a leader that
+//! PreVote and CheckQuorum belong together. With PreVote alone, a follower that still hears a leader that
 //! nobody else hears could block every election; CheckQuorum makes such a leader step down.
 
 use crate::chunks::RateLimiter;
@@ -261,7 +261,7 @@ pub(crate) fn handle_request_vote_reply(
     after_vote(shared, candidate)
 }
 
-/// Counts our own vote once it is durable (rule 1).
+/// Counts our own vote once it is durable.
 pub(crate) fn handle_own_vote_durable(shared: &Shared, candidate: &mut Candidate) -> Next {
     if candidate.votes.has_vote_of(shared.id()) || !shared.durability.is_hard_state_durable() {
         return Next::Stay;

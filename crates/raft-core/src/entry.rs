@@ -13,7 +13,7 @@ use crate::types::{ClusterTime, LogIndex, LogPosition};
 pub struct Entry {
     /// Its term and index.
     pub position: LogPosition,
-    /// The cluster time at which the leader created it; never before the previous entry's (rule 6).
+    /// The cluster time at which the leader created it; never before the previous entry's.
     pub stamp: ClusterTime,
     /// Its content.
     pub payload: Payload,
@@ -66,7 +66,7 @@ pub enum Payload {
 pub struct Snapshot {
     /// The last included entry.
     pub last: LogPosition,
-    /// That entry's stamp: cluster time continues from here if no entry follows (rule 6).
+    /// That entry's stamp: cluster time continues from here if no entry follows.
     pub stamp: ClusterTime,
     /// The latest configuration at or before `last`.
     pub configuration: Configuration,

@@ -2,7 +2,7 @@
 //!
 //! Each heartbeat has a read round, so `reads` sends them.
 //!
-//! An idle leader also appends a no-op once per minute, to record cluster time (rule 6). If all servers restart,
+//! An idle leader also appends a no-op once per minute, to record cluster time. If all servers restart,
 //! cluster time resumes from the last stamp in the log. After two idle hours without these entries, the sessions
 //! created meanwhile would seem to be up to two hours in the future, and be rejected. The no-ops also ensure that
 //! expiry waits at most a minute for a stamp.
@@ -26,8 +26,8 @@ use crate::types::{LogIndex, NodeId};
 /// last stamp, so by no more than this.
 const STAMP_INTERVAL: Duration = Duration::from_secs(60);
 
-/// The heartbeat timer: CheckQuorum (§6.2), the leader's own disk and links, heartbeats with a new read round (§3.4,
-/// rule 12), and messages without a reply.
+/// The heartbeat timer: CheckQuorum (§6.2), the leader's own disk and links, heartbeats with a new read round (§3.4),
+/// and messages without a reply.
 pub(crate) fn handle_heartbeat_timeout(shared: &mut Shared, leader: &mut Leader) -> Next {
     // A leader that is cut off from the majority cannot commit, so it steps down and its clients look elsewhere.
     let silence = shared.now.since(leader.last_quorum_contact(shared));
@@ -57,7 +57,7 @@ pub(crate) fn handle_heartbeat_timeout(shared: &mut Shared, leader: &mut Leader)
     Next::Stay
 }
 
-/// Writes cluster time to the log with a no-op if there was no entry for long (rule 6): otherwise it would be lost with
+/// Writes cluster time to the log with a no-op if there was no entry for long: otherwise it would be lost with
 /// the leader. Nothing is written while entries are uncommitted, so a leader without a majority adds one at most.
 fn stamp_if_idle(shared: &mut Shared, leader: &Leader) {
     let last_stamp = shared.log.last_stamp().0;

@@ -19,10 +19,10 @@ pub enum Input {
     Message {
         /// The sender, authenticated by the handshake of the link.
         from: NodeId,
-        /// The sender's disk, from the same handshake: its replies count only if this disk is the member's (rule 2).
+        /// The sender's disk, from the same handshake: its replies count only if this disk is the member's.
         disk: DiskId,
         /// The sender's incarnation, from the same handshake. A higher one voids what earlier ones said; messages of
-        /// lower ones are dropped (rule 3).
+        /// lower ones are dropped.
         incarnation: Incarnation,
         /// The message.
         message: Message,

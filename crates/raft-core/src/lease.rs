@@ -11,7 +11,7 @@
 //!   after its log last grew by an entry of an earlier term. Until then the old leader knows everything that is
 //!   committed, and its answers are up to date.
 //! - **A new lease length** is a configuration. These change one at a time, after an entry of the leader's term is
-//!   committed (rule 12), when all leases of earlier leaders have expired. The leader that appends one has no lease
+//!   committed, when all leases of earlier leaders have expired. The leader that appends one has no lease
 //!   until an entry at or after it is committed. So no leader's log names a shorter lease than one that is still valid.
 //! - **A transfer releases the lease.** The leader names the end of its log to its transfer target. Entries up to there
 //!   grant it no lease any more, even if the transfer fails. A new leader without later entries need not wait.

@@ -1,4 +1,4 @@
-//! The processes that links reach (rule 2), and the incarnations of their senders (rule 3).
+//! The processes that links reach, and the incarnations of their senders.
 //!
 //! Two processes may have the same ID for a while: a member got an empty disk, the new disk took its place, and then
 //! the old one is started again. Behind one address they alternate. A message for one must not reach the other: a vote
@@ -81,7 +81,7 @@ impl Links {
         })
     }
 
-    /// Notes the incarnation of a message's sender (rule 3). A process with a member's ID and another disk voids nothing
+    /// Notes the incarnation of a message's sender. A process with a member's ID and another disk voids nothing
     /// that the member said.
     pub(crate) fn note_incarnation(&mut self, sender: PeerIdentity, members: &Configuration) -> Freshness {
         let PeerIdentity { id: peer, disk, incarnation } = sender;

@@ -3,7 +3,7 @@
 //!
 //! A change of the voters goes through a joint configuration C_old,new, in which every decision needs a majority of
 //! both halves. Once that is committed the leader appends C_new, even if an earlier leader started the change. There is
-//! one change at a time, and none before the leader has committed an entry of its own term (rule 12): otherwise an
+//! one change at a time, and none before the leader has committed an entry of its own term: otherwise an
 //! earlier leader's uncommitted configuration could lead to disjoint majorities.
 //!
 //! A learner has *caught up* when its disk has everything that the leader's log had one to two minimum election
@@ -89,7 +89,7 @@ fn check_can_change(shared: &Shared, leader: &Leader) -> Result<(), ChangeRefusa
     }
 }
 
-/// Rule 2: another disk takes over an ID only if the old one is silent.
+/// Another disk takes over an ID only if the old one is silent.
 fn check_replacement(shared: &Shared, leader: &Leader, change: &MemberChange) -> Result<(), ChangeRefusal> {
     let MemberChange::Replace { id, member } = change else { return Ok(()) };
 
@@ -116,7 +116,7 @@ fn check_caught_up(shared: &Shared, leader: &Leader, id: NodeId) -> Result<(), C
     }
 }
 
-/// Raises the feature level (rule 14), or returns why that is not possible now.
+/// Raises the feature level, or returns why that is not possible now.
 pub(crate) fn raise_feature_level(shared: &mut Shared, leader: &mut Leader, level: u32) -> Result<(), ChangeRefusal> {
     check_can_change(shared, leader)?;
 

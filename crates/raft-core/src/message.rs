@@ -22,7 +22,7 @@ pub struct Message {
     pub body: Body,
 }
 
-/// The number of a read round (§6.4, rule 12), rising within a term. Confirming a round confirms all lower ones.
+/// The number of a read round (§6.4), rising within a term. Confirming a round confirms all lower ones.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct ReadRound(pub u64);

@@ -3,7 +3,7 @@
 //! The leader notes its commit index, waits until a majority has confirmed its leadership, and then answers. The
 //! confirmation is a *round*: a number that rises within the term and is part of every heartbeat. A reply to round r
 //! confirms all reads that started before r was sent. So many reads share a round, and the next round makes up for a
-//! lost one (rule 12).
+//! lost one.
 //!
 //! A follower's request is a confirmation too, of its own read alone: the follower was in the leader's term after that
 //! read had started. If the two are a majority, as in a cluster of three, the leader answers at once.

@@ -141,7 +141,7 @@ pub(crate) fn handle_mismatch(
     send_entries(shared, &mut leader.rate_limiter, from, progress);
 }
 
-/// The follower restarted: what its earlier incarnation acknowledged may be lost (rule 3).
+/// The follower restarted: what its earlier incarnation acknowledged may be lost.
 pub(crate) fn handle_restart(shared: &mut Shared, leader: &mut Leader, peer: NodeId) {
     let next = shared.log.last_index().next();
     if let Some(progress) = leader.progress.get_mut(&peer) {

@@ -95,7 +95,7 @@ pub(crate) struct Leader {
     pub(crate) first_index_of_term: LogIndex,
     /// When the next heartbeat is due.
     pub(crate) heartbeat_deadline: Instant,
-    /// Cluster time at its election, and the instant of its election (rule 6).
+    /// Cluster time at its election, and the instant of its election.
     pub(crate) clock: (ClusterTime, Instant),
     pub(crate) reads: LeaderReads,
     pub(crate) lease: Lease,
@@ -111,7 +111,7 @@ pub(crate) struct Leader {
 }
 
 impl Leader {
-    /// Cluster time now: that of earlier leaders, plus the monotonic time since its election (rule 6).
+    /// Cluster time now: that of earlier leaders, plus the monotonic time since its election.
     pub(crate) const fn cluster_time(&self, now: Instant) -> ClusterTime {
         let (at_election, elected) = self.clock;
         ClusterTime(at_election.0.saturating_add(now.0.saturating_sub(elected.0)))

@@ -51,8 +51,7 @@ pub(crate) struct Shared {
     /// The leader's snapshot in transfer to this server. It resumes after a silence, and in a later term of its sender.
     pub(crate) incoming: Option<IncomingSnapshot>,
     pub(crate) durability: Durability,
-    /// How long there was a leader since the last entry arrived: cluster time has advanced by at least that much (rule
-    /// 6).
+    /// How long there was a leader since the last entry arrived: cluster time has advanced by at least that much.
     led_since_entry: Duration,
     /// When the log on disk last grew, or this server started: its entries were created before (`lease`).
     pub(crate) log_last_grew: Instant,
@@ -206,7 +205,7 @@ impl Shared {
         self.durability.write_hard_state(self.hard_state());
     }
 
-    /// Votes for `candidate` with its disk (rule 2). Repeating a vote changes nothing.
+    /// Votes for `candidate` with its disk. Repeating a vote changes nothing.
     ///
     /// # Panics
     /// If this term's vote went to another candidate.
@@ -252,7 +251,7 @@ impl Shared {
         self.led_since_entry = self.led_since_entry.saturating_add(duration);
     }
 
-    /// The cluster time at which this server would continue if it were elected now (rule 6): the last stamp, plus the
+    /// The cluster time at which this server would continue if it were elected now: the last stamp, plus the
     /// time with a leader since that entry arrived. Entries arrive after they were created, so this never runs ahead of
     /// an earlier leader's clock, and nothing expires early.
     pub(crate) fn cluster_time(&self) -> ClusterTime {
@@ -332,7 +331,7 @@ impl Shared {
         self.durability.write_restart(last);
         if self.membership.current().feature_level() > before.1.feature_level() {
             // The driver marks the directory for later versions with this write, and nothing is acknowledged before it
-            // is durable (rule 14).
+            // is durable.
             self.durability.write_hard_state(self.hard_state());
         }
 
@@ -385,7 +384,7 @@ impl Shared {
 
     /// Lowers the floor to this term's read index (§6.4). The floor may be higher than the lost log ever was, and then
     /// no log would reach it. The read index covers everything that was committed when it was requested. This
-    /// incarnation requested it, so what earlier ones acknowledged does not count for later commits (rule 3).
+    /// incarnation requested it, so what earlier ones acknowledged does not count for later commits.
     pub(crate) fn note_read_index(&mut self, index: LogIndex) {
         // A read index is never below the term's first no-op.
         let counts = LogPosition::new(self.current_term, index);
@@ -411,7 +410,7 @@ impl Shared {
 
     // --- peers -------------------------------------------------------------------------------------------------------
 
-    /// Notes the incarnation of a message's sender (rule 3).
+    /// Notes the incarnation of a message's sender.
     pub(crate) fn note_incarnation(&mut self, sender: PeerIdentity) -> Freshness {
         let freshness = self.links.note_incarnation(sender, self.membership.current());
         if freshness == Freshness::Restarted {
@@ -431,7 +430,7 @@ impl Shared {
         self.effects.push(Effect::Misbehaved { peer, what });
     }
 
-    /// Sends a message in the current term: now, or once the disk has what it promises (rule 1). A leader's or
+    /// Sends a message in the current term: now, or once the disk has what it promises. A leader's or
     /// candidate's message to a member is for the disk that the configuration names.
     pub(crate) fn send(&mut self, to: NodeId, body: Body) {
         let recipient = if body.is_from_leader_or_candidate() { self.member(to) } else { Recipient::Id(to) };

@@ -40,7 +40,7 @@ pub(crate) fn handle_taken(shared: &mut Shared, role: &Role, snapshot: Snapshot)
     assert!(last.index <= shared.commit_index(), "a snapshot at {last} includes uncommitted entries");
     assert!(
         last.index <= shared.durability.durable_index(),
-        "a snapshot at {last} includes entries that are not durable (rule 9)"
+        "a snapshot at {last} includes entries that are not durable"
     );
     assert_eq!(shared.wanted_snapshot, None, "a snapshot at {last} of a lost state");
 

@@ -42,7 +42,7 @@ impl fmt::Debug for NodeId {
 }
 
 /// 128 random bits, created with a data directory. A member is a [`NodeId`] with its disk: a wiped disk is another
-/// member (rule 2).
+/// member.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct DiskId(pub u128);
@@ -71,7 +71,7 @@ macro_rules! display_as_hex {
 display_as_hex!(DiskId, ClusterId);
 
 /// How often a data directory has been started. It is durable before the server sends anything; a higher one voids the
-/// messages of earlier ones (rule 3).
+/// messages of earlier ones.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Incarnation(pub u64);
@@ -199,7 +199,7 @@ impl Instant {
     }
 }
 
-/// Cluster time in nanoseconds (rule 6): the last stamp in the log, plus the monotonic time that has passed at the
+/// Cluster time in nanoseconds: the last stamp in the log, plus the monotonic time that has passed at the
 /// leader. It never goes backwards, does not depend on wall clocks, and stops while there is no leader.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
@@ -213,7 +213,7 @@ impl ClusterTime {
     }
 }
 
-/// The persistent state except the log (Figure 3.1), written as one record (rule 5).
+/// The persistent state except the log (Figure 3.1), written as one record.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct HardState {

@@ -1,4 +1,4 @@
-//! Writes to the log and the hard state (rule 1).
+//! Writes to the log and the hard state, which are durable before a message names them.
 
 use alloc::vec::Vec;
 use core::fmt;

@@ -36,7 +36,7 @@ pub struct Frame {
     pub payload: Bytes,
 }
 
-/// The type of a frame. Numbers are never reused (rule 11).
+/// The type of a frame. Numbers are never reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum FrameKind {

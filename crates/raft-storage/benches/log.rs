@@ -1,6 +1,6 @@
 //! Measures appends of 128-byte entries, alone and in groups, and the recovery of a million.
 //!
-//! The directory is under `target/`, on the file system of the checkout: on a tmpfs `fdatasync` is free (F7).
+//! The directory is under `target/`, on the file system of the checkout: on a tmpfs `fdatasync` is free.
 #![allow(clippy::unwrap_used, missing_docs, reason = "a benchmark that fails may panic")]
 
 use std::path::PathBuf;

@@ -1,4 +1,4 @@
-//! The file `ballast`: reserved disk space without contents (F8).
+//! The file `ballast`: reserved disk space without contents.
 //!
 //! If the log finds no space for what it needs next, it removes the ballast and uses its space. So on a full disk a
 //! server can still start, finish pending writes, and persist terms, votes and the first entry of a term. Until the

@@ -1,4 +1,4 @@
-//! Little-endian fields of fixed layouts. Whatever the bytes are, reading them is safe (rule 11).
+//! Little-endian fields of fixed layouts. Whatever the bytes are, reading them is safe.
 
 /// The highest valid term, index, batch or segment number: beyond what any disk reaches, and low enough to increment
 /// without an overflow. Numbers from other servers are limited to half of it.

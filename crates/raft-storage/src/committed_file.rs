@@ -1,4 +1,4 @@
-//! The file `committed`: an entry that the server has known to be committed (rule 18).
+//! The file `committed`: an entry that the server has known to be committed.
 //!
 //! Raft forgets the commit index at a restart, and then lets a leader replace any entry after the snapshot. That destroys
 //! acknowledged writes if the leader's majority was rolled back. This record lets the server notice.

@@ -164,7 +164,7 @@ mod tests {
         let configuration = every_role();
         let bytes = encoded(&configuration);
         assert_eq!(decoded(&bytes), Some(configuration));
-        // The format never changes (rule 11): seven members of 32 bytes, then their roles.
+        // The format never changes: seven members of 32 bytes, then their roles.
         let then = [&[99][..], &[0; 15], &[5, 0, 0, 0], b"h99:1"].concat();
         let roles = [&[0, 1, 2, 3][..], &then, &[4], &then, &[5, 6]].concat();
         let first = [&[7, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 1][..], &[0; 15], &[4, 0, 0, 0], b"h1:1"].concat();
@@ -180,7 +180,7 @@ mod tests {
         for configuration in [one.with_read_lease(lease), every_role().with_read_lease(lease)] {
             let bytes = encoded(&configuration);
             assert_eq!(decoded(&bytes), Some(configuration.clone()));
-            // The format never changes (rule 11): nanoseconds at the end.
+            // The format never changes: nanoseconds at the end.
             assert_eq!(bytes[bytes.len() - 8..], 100_000_000_u64.to_le_bytes());
             assert_eq!(decoded(&bytes[..bytes.len() - 1]), None, "cut");
         }
@@ -195,7 +195,7 @@ mod tests {
                 let configuration = configuration.with_read_lease(lease).with_feature_level(300);
                 let bytes = encoded(&configuration);
                 assert_eq!(decoded(&bytes), Some(configuration));
-                // The format never changes (rule 11): the lease, or 0, and the level.
+                // The format never changes: the lease, or 0, and the level.
                 let lease_ns = u64::try_from(lease.unwrap_or_default().as_nanos()).unwrap();
                 let end = [&lease_ns.to_le_bytes()[..], &300_u32.to_le_bytes()].concat();
                 assert_eq!(bytes[bytes.len() - 12..], end);

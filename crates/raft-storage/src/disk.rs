@@ -1,4 +1,4 @@
-//! The storage's interface to the system: a flat directory of files (rule 4).
+//! The storage's interface to the system: a flat directory of files.
 
 use std::io;
 use std::time::SystemTime;
@@ -209,7 +209,7 @@ pub trait DiskFile {
     /// Makes all earlier writes durable, and the file size needed to read them (`fdatasync`).
     ///
     /// # Errors
-    /// Those of the system. After a failure, a later success does not cover the earlier writes (F1).
+    /// Those of the system. After a failure, a later success does not cover the earlier writes.
     fn sync_data(&mut self) -> io::Result<()>;
 }
 

@@ -214,7 +214,7 @@ pub enum WriteError {
         source: io::Error,
     },
     /// There is no space for filler or a new file, or the process may not open another file. Nothing depends on either
-    /// yet, so the log is unchanged and the same call can be retried (F8).
+    /// yet, so the log is unchanged and the same call can be retried.
     #[error("no space left: cannot {action} {path}: {source}; free some, or enlarge the file system or the quota")]
     NoSpace {
         /// The file or directory.
@@ -245,7 +245,7 @@ pub enum WriteError {
         /// What has happened to it.
         what: String,
     },
-    /// An earlier write failed, so no more writes are accepted (F1).
+    /// An earlier write failed, so no more writes are accepted.
     #[error("an earlier write failed, and the on-disk state is unknown; restart the server to recover it")]
     Stopped,
 }

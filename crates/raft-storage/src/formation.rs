@@ -1,4 +1,4 @@
-//! The file `formation`: the cluster this server belongs to (rule 2).
+//! The file `formation`: the cluster this server belongs to.
 //!
 //! Body: identity (24 bytes), cluster ID (16), formed (1: 0 prepared, 1 formed), configuration (as in an entry;
 //! all members vote).

@@ -1,4 +1,4 @@
-//! Term, vote and incarnation (Figure 3.1; rules 3 and 5): the file `hard-state`.
+//! Term, vote and incarnation (Figure 3.1): the file `hard-state`.
 //!
 //! The file has two slots of one sector each, in different 4 KiB blocks. A write fills both, and one `fdatasync` makes
 //! them durable. A crash in between leaves each slot old or new, and the newer valid one wins. Both are correct, since
@@ -9,7 +9,7 @@
 //! - the number of the log's last segment, as nothing else would show that it is missing;
 //! - the minimum recovery point (*floor*), once the disk has lost entries: up to where this server may have
 //!   acknowledged some (`raft_core`, "recovery");
-//! - a version that keeps older programs out (rule 14): version 2 is written before anything else of a feature level
+//! - a version that keeps older programs out: version 2 is written before anything else of a feature level
 //!   above 0. So an older program rejects the directory, and does not take new records for corruption.
 //!
 //! ```text

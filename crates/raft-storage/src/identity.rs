@@ -1,4 +1,4 @@
-//! The identity of a data directory (rule 2).
+//! The identity of a data directory.
 
 use std::fmt;
 

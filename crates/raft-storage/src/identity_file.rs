@@ -1,4 +1,4 @@
-//! The file `identity`, which says whose directory this is (rule 2).
+//! The file `identity`, which says whose directory this is.
 //!
 //! It is created last, so its presence means that the directory is initialised. Body: node ID (8 bytes), disk ID (16
 //! bytes).

@@ -58,7 +58,7 @@ impl Lock {
             }
             Err(TryLockError::Error(source)) => return Err(cannot_use("lock", &path)(source)),
         }
-        // Best effort: on a full disk the server must start all the same (F8).
+        // Best effort: on a full disk the server must start all the same.
         let pid = format!("{}\n", std::process::id());
         let _ = file.write_all(pid.as_bytes()).and_then(|()| file.set_len(pid.len() as u64));
         Ok(Self { _directory: held, _file: Some(Held(file)) })

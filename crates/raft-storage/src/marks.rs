@@ -1,4 +1,4 @@
-//! Empty files that keep a server out of its cluster, so that a restart does not make it count again (rule 18).
+//! Empty files that keep a server out of its cluster, so that a restart does not make it count again.
 
 use crate::disk::Disk;
 use crate::error::{Corruption, WriteError, cannot_write};

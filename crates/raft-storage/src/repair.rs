@@ -1,4 +1,4 @@
-//! Makes a corrupt data directory usable again (rules 4 and 5; CTRL, FAST'18).
+//! Makes a corrupt data directory usable again (CTRL, FAST'18).
 //!
 //! Corrupt files are never overwritten. The order is:
 //! 1. The minimum recovery point ([`raft_core::HardState::floor`]) is made durable: up to where this server may have
@@ -11,7 +11,7 @@
 //! After a crash the next start repeats the repair, or finds it complete. The old segments and the corrupt snapshots
 //! remain until the log is up to date again: other servers may miss what is intact in them.
 //!
-//! Without its hard state, a server does not know its votes. So its disk no longer counts as the member's (rule 2): it
+//! Without its hard state, a server does not know its votes. So its disk no longer counts as the member's: it
 //! gets a new disk ID, and rejoins the cluster named by `formation` as a learner. Its former files are set aside.
 
 use raft_core::{Configuration, DiskId, HardState, Incarnation, LogPosition, Term};

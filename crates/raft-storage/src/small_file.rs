@@ -167,13 +167,12 @@ fn write_new<D: Disk>(disk: &mut D, name: &str, bytes: &[u8]) -> Result<(), Writ
     file.sync_data().map_err(cannot_make_room("sync", path))
 }
 
-/// Renames a synced file (F6). The name is durable once [`sync_names`] has returned.
+/// Renames a synced file. The name is durable once [`sync_names`] has returned.
 pub(crate) fn give_name<D: Disk>(disk: &mut D, from: &str, to: &str) -> Result<(), WriteError> {
     disk.rename(from, to).map_err(cannot_make_room("rename", disk.describe(from)))
 }
 
-/// Makes names durable. If this fails, even for a lack of space, the process must stop: it is unknown which names are
-/// (rule 1).
+/// Makes names durable. If this fails, even for a lack of space, the process must stop: it is unknown which names are.
 pub(crate) fn sync_names<D: Disk>(disk: &mut D) -> Result<(), WriteError> {
     disk.sync_directory().map_err(cannot_write("sync", disk.describe("")))
 }

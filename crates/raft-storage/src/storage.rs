@@ -1,4 +1,4 @@
-//! The entry point: opens a data directory, and writes to it (rules 1 to 5).
+//! The entry point: opens a data directory, and writes to it.
 
 mod file_check;
 
@@ -79,7 +79,7 @@ pub struct Storage<D: Disk> {
     recorded_commit: LogPosition,
     is_always_aligned: bool,
     tags_level: Option<u32>,
-    /// After a failed write the on-disk state is unknown, so every later call fails (F1).
+    /// After a failed write the on-disk state is unknown, so every later call fails.
     has_failed: bool,
 }
 

@@ -1,4 +1,4 @@
-//! The disk that a vote is for (rule 2).
+//! The disk that a vote is for.
 //!
 //! A [`HardState`](raft_core::HardState) identifies a candidate by its node ID only. Two processes may use the same ID,
 //! so the disk ID is persisted beside the vote. A node passes it with the write. A program that drives a replica itself

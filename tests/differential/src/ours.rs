@@ -150,7 +150,7 @@ impl Ours {
         self.heard.retain(|(_, other), _| *other != id);
     }
 
-    /// A leader hears of a restarted server for the first time, and asks it what it has (rule 3).
+    /// A leader hears of a restarted server for the first time, and asks it what it has.
     pub(crate) fn meet(&mut self, leader: u64, restarted: u64, network: &Network) {
         let Server { raft, config, .. } = self.server(restarted);
         let (incarnation, body) = (config.incarnation, Body::HeartbeatReply { round: ReadRound(0) });

@@ -76,8 +76,8 @@ impl Start<'_> {
     }
 }
 
-/// Corruption in the middle of the log is never truncated like a torn tail (rule 4). Without peers to repair it, the server reports it,
-/// keeps its files, and does not become the leader.
+/// Corruption in the middle of the log is never truncated like a torn tail. Without peers to repair it, the server
+/// reports it, keeps its files, and does not become the leader.
 #[test]
 fn a_single_server_with_missing_entries_stays_recovering() {
     let mut cluster = Cluster::start(1);

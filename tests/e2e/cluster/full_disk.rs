@@ -1,4 +1,4 @@
-//! A full disk (F8): a server on a small file system.
+//! A full disk: a server on a small file system.
 //!
 //! To mount it without being root, the test runs itself again in its own user and mount namespace. Where the system does not allow that, it
 //! is skipped.

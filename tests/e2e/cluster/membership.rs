@@ -1,4 +1,4 @@
-//! Membership changes under load (§4, rule 2): no acknowledged write is lost, and no read is stale.
+//! Membership changes under load (§4): no acknowledged write is lost, and no read is stale.
 
 use std::time::Duration;
 

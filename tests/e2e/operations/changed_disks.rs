@@ -1,4 +1,4 @@
-//! What people and hypervisors do to a data directory: they delete, move, roll back and clone it (rule 18).
+//! What people and hypervisors do to a data directory: they delete, move, roll back and clone it.
 
 use std::fs::{self, File};
 use std::os::unix::fs::FileExt as _;

@@ -1,5 +1,5 @@
-//! Stalled disks (F9, §3.10): the only thread of a server that writes to the disk is stopped. Where the system does not allow that, the
-//! tests are skipped.
+//! Stalled disks (§3.10): the only thread of a server that writes to the disk is stopped. Where the system does not
+//! allow that, the tests are skipped.
 
 use std::time::Instant;
 

@@ -1,4 +1,4 @@
-//! A disk that has lost what it had promised to keep, in any number of places (rules 4 and 5).
+//! A disk that has lost what it had promised to keep, in any number of places.
 
 use std::sync::OnceLock;
 

@@ -1,4 +1,4 @@
-//! Snapshots (rule 9): the file as a leader sends it, and the state of the store in it.
+//! Snapshots: the file as a leader sends it, and the state of the store in it.
 
 use kv_store::{KvStore, Limits, Policy, RestoringStore, SnapshotError, Stamp};
 use raft_core::{LogIndex, LogPosition, Term};

@@ -1,4 +1,4 @@
-//! Failing fdatasyncs (F1): the server stops at once and names the file, and the others continue.
+//! Failing fdatasyncs: the server stops at once and names the file, and the others continue.
 
 use std::path::Path;
 

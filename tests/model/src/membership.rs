@@ -84,7 +84,7 @@ pub(crate) fn voters_lead(state: &Cluster) -> bool {
     leaders(state).all(may_lead)
 }
 
-/// A leader that has committed an entry of its own term has one configuration at most that is not committed (rule 12).
+/// A leader that has committed an entry of its own term has one configuration at most that is not committed.
 pub(crate) fn changes_come_one_by_one(state: &Cluster) -> bool {
     let is_one = |leader: &Server| {
         let commit = leader.raft.commit_index();

@@ -119,7 +119,7 @@ fn a_changing_membership_is_safe_as_far_as_it_is_looked_at() {
     is_safe_as_far_as_it_is_looked_at("membership", &["a joint configuration is committed"]);
 }
 
-/// Figure 3.1 "persistent state"; rule 1: acknowledged is what is on the disk.
+/// Figure 3.1 "persistent state": acknowledged is what is on the disk.
 #[test]
 fn writes_confirmed_before_the_disk_has_them_are_found() {
     let (broken, _) = search(scope("command", Plant::ConfirmsBeforeTheDisk), usize::MAX);

@@ -1,4 +1,4 @@
-//! A disk in memory ([`MemDisk`]) that may, once, read another sector than the requested one (F12).
+//! A disk in memory ([`MemDisk`]) that may, once, read another sector than the requested one.
 
 use std::io;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Images of disks (rule 18): all are restored, a majority returns to old ones, or a second cluster starts from them.
+//! Images of disks: all are restored, a majority returns to old ones, or a second cluster starts from them.
 //!
 //! Raft promises nothing then. raftd promises that every acknowledged write stays on some disk, and that a cluster whose
 //! volumes are all restored becomes whole without an operator.

@@ -23,7 +23,7 @@ pub struct ScanRequest {
     pub prefix: Bytes,
     /// The first key, inclusive; the `next` of the page before.
     pub from: Option<Bytes>,
-    /// The most keys in the page. The servers also end a page after 10,000 keys or 1 MiB (rule 13).
+    /// The most keys in the page. The servers also end a page after 10,000 keys or 1 MiB.
     pub limit: u32,
     /// Omit the values.
     pub keys_only: bool,

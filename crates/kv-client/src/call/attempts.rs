@@ -1,7 +1,7 @@
 //! What the end of an attempt means: a result, an error, a retry, or a new envelope; and whether a write is in doubt.
 //!
 //! - A retry of a write sends the same bytes: same session, same sequence, same deadline. The store applies them
-//!   once, however often they arrive (rule 8).
+//!   once, however often they arrive.
 //! - A write is *in doubt* from the moment it is handed to a connection until a response says that this attempt was not
 //!   applied. Doubt from an earlier attempt stays until the store itself settles it.
 //! - The store settles it by applying or refusing *this envelope* for good. `DeadlinePassed` is such a refusal: stamps

@@ -1,4 +1,4 @@
-//! What the client learns from handshakes: which cluster it is, its leader, and cluster time (rule 6).
+//! What the client learns from handshakes: which cluster it is, its leader, and cluster time.
 //!
 //! A server names its cluster time in the handshake. From there on the client adds the time of its own clock. Cluster time
 //! stops while there is no leader, and a follower's may lag, so the estimate can be wrong either way:

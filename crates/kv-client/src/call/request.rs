@@ -161,7 +161,7 @@ impl CallRequest {
         matches!(self, Self::ChangeMembers { .. })
     }
 
-    /// Whether it may be retried although it may have been done. Writes are applied once (rule 8); a node that is the leader
+    /// Whether it may be retried although it may have been done. Writes are applied once; a node that is the leader
     /// already, or a member that is already what was requested, is no further change. Only a leader of the cluster's choice
     /// would be chosen twice.
     pub(crate) const fn is_idempotent(&self) -> bool {

@@ -1,4 +1,4 @@
-//! Sessions: what makes a retry apply once (rules 7 and 8, §6.3).
+//! Sessions: what makes a retry apply once (§6.3).
 //!
 //! A session is a random client ID and a creation time in cluster time. Opening one costs nothing, since the store creates it
 //! at its first write. Each write gets a sequence number, and its header is made once: every retry carries the same bytes, so

@@ -1,4 +1,4 @@
-//! Retries under a session (rules 7 and 8): what is applied, and what an error says about it.
+//! Retries under a session: what is applied, and what an error says about it.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Scrubbing finds a corrupt log of which only a tail is in memory (F12).
+//! Scrubbing finds a corrupt log of which only a tail is in memory.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! A follower drops its store before it restores the leader's snapshot (rule 9).
+//! A follower drops its store before it restores the leader's snapshot.
 
 use std::time::Duration;
 

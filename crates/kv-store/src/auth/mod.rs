@@ -1,4 +1,4 @@
-//! Users, roles and permissions (rule 15), from feature level 2 on.
+//! Users, roles and permissions, from feature level 2 on.
 //!
 //! Owns: who exists, and who may do what. Does not own: who sent a request. A server finds that out once per connection,
 //! and puts the [`Identity`] before each command that it proposes. No password is hashed or verified here.
@@ -51,7 +51,7 @@ impl Auth {
         self.tables.version
     }
 
-    /// The hash by which replicas compare their users and roles (rule 10); 0 before the first change.
+    /// The hash by which replicas compare their users and roles; 0 before the first change.
     pub const fn hash(&self) -> u128 {
         self.hash
     }

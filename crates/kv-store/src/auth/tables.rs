@@ -12,7 +12,7 @@ use crate::model::{
 
 pub(super) type Role = BTreeMap<Keys, Permission>;
 
-/// A disk format (rule 11).
+/// A stable disk format.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Tables {
     /// Counts the changes. It numbers users and passwords, so no number is used twice. Its size is fixed, so that

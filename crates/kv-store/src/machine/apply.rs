@@ -40,7 +40,7 @@ enum Step {
 }
 
 impl KvStore {
-    /// Applies the entry at log index `index`, or returns its reply again if it was applied before (rule 8).
+    /// Applies the entry at log index `index`, or returns its reply again if it was applied before.
     ///
     /// # Errors
     /// A [`Refusal`], the same on every replica. Those caused by the command itself (a wrong type, a key too large)
@@ -141,7 +141,7 @@ impl KvStore {
     fn begin_entry(&mut self, index: u64, stamp: Stamp, envelope: &Bytes) -> Step {
         assert!(index > self.applied_index, "entry {index} is applied after entry {}", self.applied_index);
         self.applied_index = index;
-        // Stamps never decrease (rule 6). Should a leader ever violate this, all replicas continue with the higher one.
+        // Stamps never decrease. Should a leader ever violate this, all replicas continue with the higher one.
         self.latest_stamp = self.latest_stamp.max(stamp);
         self.sessions.expire(self.latest_stamp);
         self.apply_entry(envelope).unwrap_or_else(|refusal| Step::Done(Err(refusal).into()))

@@ -70,8 +70,8 @@ impl KvStore {
         Self { store, sessions, auth, timeline, applied_index, latest_stamp, feature_level: 0, unfinished: None }
     }
 
-    /// From the next entry on this feature level holds (rule 14, [the levels](crate#feature-levels)). It never falls. Snapshots do
-    /// not contain it: [`Self::restore`] keeps the present one, and a [`crate::RestoringStore`] needs it again.
+    /// From the next entry on this feature level holds ([the levels](crate#feature-levels)). It never falls. Snapshots
+    /// do not contain it: [`Self::restore`] keeps the present one, and a [`crate::RestoringStore`] needs it again.
     pub fn raise_feature_level(&mut self, level: u32) {
         self.feature_level = self.feature_level.max(level);
         if self.feature_level > 0 {
@@ -171,7 +171,7 @@ impl KvStore {
         self.store.revision()
     }
 
-    /// The hash of the present state (rule 10).
+    /// The hash of the present state.
     pub fn state_hash(&self) -> StateHash {
         self.store.hash()
     }

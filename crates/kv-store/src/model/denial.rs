@@ -1,6 +1,6 @@
 //! Why a user may not do something, and why users or roles cannot be changed.
 //!
-//! Both are wire and disk formats (rule 11): variants are only ever appended.
+//! Both are wire and disk formats: variants are only ever appended.
 
 use serde::{Deserialize, Serialize};
 

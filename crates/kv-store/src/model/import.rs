@@ -1,4 +1,4 @@
-//! Keys and leases that come from another store, and keep their metadata (ADR 0048). A wire and disk format (rule 11).
+//! Keys and leases that come from another store, and keep their metadata (ADR 0048). A stable wire and disk format.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Sets of keys: one key, a prefix or a range. A wire and disk format (rule 11): variants are only ever appended.
+//! Sets of keys: one key, a prefix or a range. A wire and disk format: variants are only ever appended.
 
 use std::fmt;
 

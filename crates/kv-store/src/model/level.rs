@@ -1,4 +1,4 @@
-//! Feature levels (rule 14): nothing is proposed until every member can apply it.
+//! Feature levels: nothing is proposed until every member can apply it.
 
 /// The feature level that brings users.
 pub const AUTH_LEVEL: u32 = 2;

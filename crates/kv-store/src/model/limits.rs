@@ -1,4 +1,4 @@
-//! The limits of the store (rule 13), with their reasons and what happens there.
+//! The limits that keep each step of the store short, with their reasons and what happens there.
 
 /// The longest key of a command, and of an operation below feature level 4. A longer one is refused
 /// ([`crate::Refusal::TooLarge`]).
@@ -54,11 +54,11 @@ pub const MAX_AUTH_BYTES: usize = 256 << 10;
 /// The longest password. A longer one is most likely the wrong file.
 pub const MAX_PASSWORD_BYTES: usize = 1_024;
 
-/// The most keys that one result lists, and that one command deletes below feature level 4 (rule 13). The rest is left for the
+/// The most keys that one result lists, and that one command deletes below feature level 4. The rest is left for the
 /// next page or command, and the result says so.
 pub const MAX_KEYS_PER_COMMAND: usize = 10_000;
 
-/// The most bytes of keys and values in a result (rule 13), which then names the start of the next page. The first item
+/// The most bytes of keys and values in a result, which then names the start of the next page. The first item
 /// is always included, whatever its size, so that every page makes progress.
 pub const MAX_ANSWER_BYTES: usize = 1024 * 1024;
 
@@ -113,7 +113,7 @@ pub const MAX_TTL_MS: u64 = 365 * 24 * 3_600 * 1_000;
 pub const DEFAULT_QUOTA_BYTES: u64 = 4 << 30;
 
 /// How long a session outlives its last deadline, and how old an unknown session may be, in nanoseconds of cluster time:
-/// 10 minutes (rule 8). Longer than any client retries, short enough for dead sessions not to fill the table.
+/// 10 minutes. Longer than any client retries, short enough for dead sessions not to fill the table.
 pub const SESSION_WINDOW_NS: u64 = 10 * 60 * 1_000_000_000;
 
 /// The same for the session of an only request ([`crate::SessionHeader::only`]) from feature level 1 on: 1 second. Its client has stopped

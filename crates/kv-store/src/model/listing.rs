@@ -1,4 +1,4 @@
-//! Reading any number of keys, one small page after the other. A wire format (rule 11).
+//! Reading any number of keys, one small page after the other. A stable wire format.
 //!
 //! Each request says in full what is left to read, so any node can serve the next page. All that a node keeps for a reader is a
 //! pin, which stops it from freeing the reader's revision if that is compacted meanwhile.

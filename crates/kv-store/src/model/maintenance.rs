@@ -1,4 +1,4 @@
-//! What the leader proposes for the cluster. A disk format (rule 11): variants are only ever appended.
+//! What the leader proposes for the cluster. A disk format: variants are only ever appended.
 
 use serde::{Deserialize, Serialize};
 

@@ -29,7 +29,7 @@ impl fmt::Display for Revision {
     }
 }
 
-/// Cluster time in nanoseconds: the stamp of a log entry (rule 6). The only clock this crate knows.
+/// Cluster time in nanoseconds: the stamp of a log entry. The only clock this crate knows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Stamp(pub u64);
 
@@ -56,7 +56,7 @@ impl fmt::Display for LeaseId {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ClientId(pub u64);
 
-/// The 128-bit sum over all keys in any order (rule 10). Equal states have equal hashes on every node.
+/// The 128-bit sum over all keys in any order. Equal states have equal hashes on every node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct StateHash(pub u128);
 

@@ -17,7 +17,7 @@ use crate::encoding::encoded;
 /// The first byte of an outline. That of a list of results is its length, which is never 0.
 const MARK: u8 = 0;
 
-/// What became of an operation, without its reads. A wire and disk format (rule 11).
+/// What became of an operation, without its reads. A stable wire and disk format.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Outline {
     /// Whether any read ran.

@@ -1,4 +1,4 @@
-//! Why the store refuses a request. A wire and disk format (rule 11): variants are only ever appended.
+//! Why the store refuses a request. A wire and disk format: variants are only ever appended.
 
 use serde::{Deserialize, Serialize};
 
@@ -11,7 +11,8 @@ use super::{
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[non_exhaustive]
 pub enum Refusal {
-    /// The session is unknown and older than the window: the store no longer knows whether an earlier attempt was applied (rule 8).
+    /// The session is unknown and older than the window: the store no longer knows whether an earlier attempt was
+    /// applied.
     /// Also for a creation time that no leader can have given ([`crate::MAX_AHEAD_NS`]), or that is not the session's.
     #[error("session expired; open a new one and check whether the write was applied before retrying")]
     SessionExpired,

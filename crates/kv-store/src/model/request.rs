@@ -1,4 +1,4 @@
-//! What a client can ask of the store. Wire and disk formats (rule 11): variants are only ever appended.
+//! What a client can ask of the store. Wire and disk formats: variants are only ever appended.
 
 use bytes::Bytes;
 use serde::Serialize;

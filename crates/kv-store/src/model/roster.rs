@@ -1,7 +1,7 @@
 //! The roster: what the cluster knows of its members besides the configuration of the protocol (ADR 0046).
 //!
-//! It has their names and URLs, and the changes of the membership that the leader is ordered to make. A wire and disk format
-//! (rule 11): variants are only ever appended.
+//! It has their names and URLs, and the changes of the membership that the leader is ordered to make.
+//! A wire and disk format: variants are only ever appended.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -132,7 +132,7 @@ impl Roster {
         }
     }
 
-    /// The hash by which replicas compare it (rule 10); 0 if it is empty.
+    /// The hash by which replicas compare it; 0 if it is empty.
     pub fn hash(&self) -> u128 {
         if *self == Self::default() { 0 } else { xxh3_128(&self.encode()) }
     }

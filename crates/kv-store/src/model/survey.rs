@@ -1,4 +1,4 @@
-//! Reads for people and their tools: what has changed and when, and what is about to expire. A wire format (rule 11).
+//! Reads for people and their tools: what has changed and when, and what is about to expire. A stable wire format.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! Changes of users and roles. They are wire and disk formats (rule 11): variants are only ever appended.
+//! Changes of users and roles. They are wire and disk formats: variants are only ever appended.
 
 use std::fmt;
 

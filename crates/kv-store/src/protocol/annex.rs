@@ -1,4 +1,4 @@
-//! What tools ask about the annex: the keys that a state machine has beside those of the store. A wire format (rule 11).
+//! What tools ask about the annex: the keys that a state machine has beside those of the store. A stable wire format.
 //!
 //! The store only carries these messages, as it carries the annex of a snapshot. In raftd, that is the data of Redis clients.
 

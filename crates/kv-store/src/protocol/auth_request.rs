@@ -1,4 +1,4 @@
-//! Requests about users, and their responses. A wire format (rule 11): variants are only ever appended.
+//! Requests about users, and their responses. A wire format: variants are only ever appended.
 
 use std::fmt;
 

@@ -8,7 +8,7 @@ use super::{AnyEnvelope, AnyWrite, EnvelopeError, LogEntry, Principal, SessionHe
 use crate::model::{Change, ClusterCommand, Identity, PasswordHash, Write};
 use crate::v1::Command;
 
-/// A command with its session (rule 8) and its principal.
+/// A command with its session and its principal.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Envelope {
     /// The session, and which request of it this is.

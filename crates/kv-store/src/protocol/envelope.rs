@@ -1,4 +1,4 @@
-//! The envelope of a write (rule 7): what a client sends, what the log holds and the store applies. The bytes are the same
+//! The envelope of a write: what a client sends, what the log holds and the store applies. The bytes are the same
 //! everywhere; nothing in between encodes them again.
 //!
 //! The fields that decide about a retry are readable without knowing the command:
@@ -47,7 +47,7 @@ const COMMAND_OVERHEAD_BYTES: usize = 9;
 pub const MAX_ENVELOPE_BYTES: usize =
     MAX_HEADER_BYTES + MAX_PRINCIPAL_BYTES + MAX_KEY_BYTES + 2 * MAX_VALUE_BYTES + COMMAND_OVERHEAD_BYTES;
 
-/// A write of either version, with its session (rule 8) and its principal.
+/// A write of either version, with its session and its principal.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AnyEnvelope {
     /// The session, and which request of it this is.

@@ -1,4 +1,4 @@
-//! Questions that one node answers from what it knows. A wire format (rule 11).
+//! Questions that one node answers from what it knows. A stable wire format.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! What an archiver asks of a node. A wire format (rule 11), of which archives also store [`LogPage`] and [`BackupLabel`].
+//! What an archiver asks of a node. A stable wire format, of which archives also store [`LogPage`] and [`BackupLabel`].
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};

@@ -10,7 +10,7 @@
 //! | `any` | [`AnyWrite`] and [`AnyRead`], which are in those |
 //! | [`disguise`] | the requests that travel under the name of another one |
 //! | `response`, `reply` | responses and watch messages in each version; the store's reply to an entry |
-//! | `wire`, `envelope`, `read_request`, `auth_request`, `details`, `statistics`, `inquiry`, `annex`, `log_copy`, `transfer` | the formats (rule 11) |
+//! | `wire`, `envelope`, `read_request`, `auth_request`, `details`, `statistics`, `inquiry`, `annex`, `log_copy`, `transfer` | the stable formats |
 //! | `op_decoder` | reading nested operations within limits |
 //! | `compat` | the released types for decoded entries |
 

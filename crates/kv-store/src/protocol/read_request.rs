@@ -1,4 +1,4 @@
-//! The reads and watches of the model as they travel: in the payload of a write. A wire format (rule 11).
+//! The reads and watches of the model as they travel: in the payload of a write. A stable wire format.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};

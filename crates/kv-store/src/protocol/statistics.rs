@@ -1,6 +1,6 @@
 //! The main metrics of a node, which it sends with its status: what `raftctl top` shows.
 //!
-//! A wire format (rule 11), so no field is added: further ones go to the end of [`Details`](crate::Details).
+//! A stable wire format, so no field is added: further ones go to the end of [`Details`](crate::Details).
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! Transfers: backups, copies of the log and long listings with many parts in flight. A wire format (rule 11).
+//! Transfers: backups, copies of the log and long listings with many parts in flight. A stable wire format.
 //!
 //! An ordinary request names its part, and the client learns that name from the response before. That costs a round trip per
 //! part. A [`TransferRequest`] instead names the first part and counts from there, so the client need not wait. The node works

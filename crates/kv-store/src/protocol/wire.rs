@@ -1,4 +1,4 @@
-//! The headers of the frames that clients and servers exchange. A wire format (rule 11): variants are only ever appended.
+//! The headers of the frames that clients and servers exchange. A wire format: variants are only ever appended.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};

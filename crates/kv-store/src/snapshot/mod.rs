@@ -1,4 +1,4 @@
-//! Snapshots (rule 9, §5): the whole state at one log index as a stream of bytes, taken in pieces while commands are applied.
+//! Snapshots (§5): the whole state at one log index as a stream of bytes, taken in pieces while commands are applied.
 //!
 //! Owns: the content and layout of a snapshot, and its validation. Does not own: when one is taken, where
 //! its bytes are stored, and the terms and configuration that belong to it (those are the server's).
@@ -27,7 +27,7 @@
 //!
 //! # Validation
 //! Each item is checked against those before it, and no memory is allocated for announced numbers alone; at the
-//! end the checksum must be that of the bytes, and the state hash of the restored keys (rule 10) that of the head.
+//! end the checksum must be that of the bytes, and the state hash of the restored keys that of the head.
 
 mod annex;
 mod checked_keys;
@@ -168,7 +168,7 @@ pub enum Damage {
     /// Clients are in order, each once.
     #[error("the clients of the sessions are out of order")]
     ClientOrder,
-    /// Every session outlives its birth by the window (rule 8).
+    /// Every session outlives its birth by the window.
     #[error("a session expires before its window ends")]
     SessionWindow,
     /// More than the limits allow.

@@ -422,7 +422,7 @@ impl Contents {
         Ok(())
     }
 
-    /// The store, if its keys have the head's state hash (rule 10). `is_kept` says whether they were stored.
+    /// The store, if its keys have the head's state hash. `is_kept` says whether they were stored.
     fn finish(mut self, is_kept: bool, orders: Notes<EventOrder>) -> Result<KvStore, Stop> {
         let (revision, first) = (self.store.revision(), self.store.first_change());
         let has_all = if is_kept { self.store.restore(self.keys) } else { self.changed.are_all(first, revision) };

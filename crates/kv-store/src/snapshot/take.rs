@@ -117,7 +117,7 @@ impl KvStore {
         whole.into()
     }
 
-    /// Begins a snapshot of the present state (rule 9), whatever is applied afterwards. Sessions, times and hashes are
+    /// Begins a snapshot of the present state, whatever is applied afterwards. Sessions, times and hashes are
     /// captured now, in time in proportion to the session table, which is bounded; the keys follow in pieces.
     ///
     /// # Panics

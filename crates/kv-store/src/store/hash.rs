@@ -1,4 +1,4 @@
-//! The state hash (rule 10): a sum over all keys, so that each change can update it, and order does not matter.
+//! The state hash: a sum over all keys, so that each change can update it, and order does not matter.
 //!
 //! The share of a key is the XXH3-128 (seed 0) of these bytes, integers little-endian, lengths before contents, so that no
 //! two states have the same encoding:

@@ -2,7 +2,7 @@
 //!
 //! Owns: the leases, their expiry and the names of their keys. Does not own: the keys ([`crate::store`]).
 //!
-//! All times are stamps (rule 6): cluster time advances with the log and stops without a leader, and to keep a lease alive is a
+//! All times are stamps: cluster time advances with the log and stops without a leader, and to keep a lease alive is a
 //! command in the log. So no change of leader ends a lease early, and all replicas expire it at the same entry:
 //! [`crate::ClusterCommand::Expire`], which the leader proposes when a lease is due. Until then its keys exist.
 

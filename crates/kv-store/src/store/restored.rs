@@ -1,4 +1,4 @@
-//! The keys of a snapshot, as they are added to a store (rule 9).
+//! The keys of a snapshot, as they are added to a store.
 //!
 //! A snapshot has its versions key by key, and the undo log needs them revision by revision. So each key begins with its version
 //! at the base, and the later ones are replayed once all are there. Until then they wait in spans of consecutive revisions: a span

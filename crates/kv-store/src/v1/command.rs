@@ -1,4 +1,4 @@
-//! The writes of the first release. A wire and disk format (rule 11).
+//! The writes of the first release. A stable wire and disk format.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! What the store replies to a command. A wire and disk format (rule 11).
+//! What the store replies to a command. A stable wire and disk format.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};

@@ -19,7 +19,7 @@ pub enum Query {
         prefix: Bytes,
         /// Start at this key (inclusive) instead of the first.
         from: Option<Bytes>,
-        /// The most keys to return; a page also ends at 1 MiB of keys and values (rule 13).
+        /// The most keys to return; a page also ends at 1 MiB of keys and values.
         limit: u32,
         /// Omit the values.
         keys_only: bool,
@@ -87,7 +87,7 @@ pub enum RevisionError {
         /// The revision of the latest change.
         current: Revision,
     },
-    /// It is compacted (rule 9).
+    /// It is compacted.
     #[error("revision {asked} is compacted, the oldest one left is {oldest}")]
     Compacted {
         /// The requested revision.

@@ -1,4 +1,4 @@
-//! The watches of the first release. A wire format (rule 11).
+//! The watches of the first release. A stable wire format.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};

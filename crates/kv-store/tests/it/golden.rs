@@ -1,4 +1,4 @@
-//! The formats, byte for byte (rule 11). Every later version must read what a release has written, so a line in
+//! The formats, byte for byte. Every later version must read what a release has written, so a line in
 //! `golden/` never changes and is never removed; a new variant adds one.
 //!
 //! Each fixture is compared in both directions. And the first discriminant without a fixture must be unknown: a variant

@@ -1,4 +1,4 @@
-//! Leases, rule by rule: they expire by stamps (rule 6), at an entry of the leader, in batches.
+//! Leases, rule by rule: they expire by stamps, at an entry of the leader, in batches.
 
 use bytes::Bytes;
 use kv_store::protocol::AnyRead;

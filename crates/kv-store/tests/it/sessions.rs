@@ -1,4 +1,4 @@
-//! Sessions, rule by rule (rule 8).
+//! Sessions, rule by rule: a request is applied at most once.
 
 use bytes::Bytes;
 use kv_store::{

@@ -1,4 +1,4 @@
-//! Snapshots, rule by rule (rule 9): how they are split into pieces, and what a piece costs.
+//! Snapshots, rule by rule: how they are split into pieces, and what a piece costs.
 
 use bytes::Bytes;
 use kv_store::{

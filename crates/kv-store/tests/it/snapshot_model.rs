@@ -1,5 +1,5 @@
 //! Snapshots against a twin that stopped: whatever is applied between the pieces, the restored store is the
-//! store at the snapshot's beginning, and continues like one that was never restored (rule 9, E5).
+//! store at the snapshot's beginning, and continues like one that was never restored.
 
 use bytes::Bytes;
 use kv_store::{KvStore, Revision, Stamp};

@@ -101,7 +101,7 @@ fn lists_of_a_transaction_are_limited() {
     assert_eq!(transact(&mut shop, &[], vec![set("", "v")], vec![]), Err(Refusal::EmptyKey));
 }
 
-/// Rule 13: a command touches 10,000 keys, whatever it consists of.
+/// A command touches 10,000 keys, whatever it consists of.
 #[test]
 fn operations_of_a_transaction_share_the_limit_of_one_command() {
     let mut shop = Shop::new();

@@ -24,7 +24,7 @@ pub const MAX_ADDRESS_BYTES: usize = 253 + 6;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Member {
-    /// Its disk. A server with this ID and another disk is not this member (rule 2).
+    /// Its disk. A server with this ID and another disk is not this member.
     pub disk: DiskId,
     /// Its advertised peer address, `HOST:PORT`; opaque to the protocol.
     pub address: String,

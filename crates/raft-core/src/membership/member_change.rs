@@ -32,7 +32,7 @@ pub enum MemberChange {
         /// The member.
         id: NodeId,
     },
-    /// Replace a member's disk (rule 2): the old disk loses its vote, and the new one is added as a learner that
+    /// Replace a member's disk: the old disk loses its vote, and the new one is added as a learner that
     /// becomes a voter. In place of a learner, it is a learner of the same kind.
     Replace {
         /// The member.
@@ -56,7 +56,7 @@ pub enum ChangeRefusal {
         /// Its target.
         to: NodeId,
     },
-    /// The leader has not committed an entry of its own term yet (rule 12). Retry soon.
+    /// The leader has not committed an entry of its own term yet. Retry soon.
     TermNotCommitted,
     /// Another change is in progress: there is one at a time.
     UnderWay {

@@ -78,7 +78,7 @@ impl Raft {
 
     /// Messages to `process.id` now reach this process: the handshake of its link is done. A vote then goes only to the
     /// process that requested it, and a leader's messages only to the disk that the configuration names; messages for
-    /// another process are dropped (rule 2). A driver whose links may reach two processes with the same ID must call
+    /// another process are dropped. A driver whose links may reach two processes with the same ID must call
     /// this before [`crate::Input::Reachable`].
     pub fn note_link(&mut self, process: PeerIdentity) {
         self.shared.links.note(process);

@@ -69,7 +69,7 @@ impl Raft {
 
     /// Whether a server may send this to us. Leaders and candidates may always: their configuration may be later than
     /// ours (§4.1), and the driver has authenticated them. Replies and requests of followers count only from members,
-    /// on the disk that the configuration names (rule 2); a leader also accepts them from servers it has just removed.
+    /// on the disk that the configuration names; a leader also accepts them from servers it has just removed.
     fn may_send(&self, from: NodeId, disk: DiskId, body: &Body) -> bool {
         if body.is_from_leader_or_candidate() {
             return true;

@@ -21,7 +21,7 @@ impl Raft {
         self.shared.id()
     }
 
-    /// Its disk: a configuration that names its ID with another disk means another server (rule 2).
+    /// Its disk: a configuration that names its ID with another disk means another server.
     #[must_use]
     pub const fn disk(&self) -> DiskId {
         self.shared.config.disk
@@ -69,7 +69,7 @@ impl Raft {
         }
     }
 
-    /// If it is the leader: cluster time, as its next entry would be stamped (rule 6).
+    /// If it is the leader: cluster time, as its next entry would be stamped.
     #[must_use]
     pub const fn leader_time(&self, now: Instant) -> Option<ClusterTime> {
         match &self.role {

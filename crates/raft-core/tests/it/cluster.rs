@@ -169,7 +169,7 @@ impl Cluster {
         }
     }
 
-    /// Starts a server with an empty disk, which knows no cluster (rule 2). If it was running, it has lost its disk.
+    /// Starts a server with an empty disk, which knows no cluster. If it was running, it has lost its disk.
     ///
     /// Returns the previous process with its ID, which no link reaches any more.
     pub(crate) fn start_new(&mut self, id: NodeId, disk: DiskId) -> Option<Node> {
@@ -386,7 +386,7 @@ impl Cluster {
         }
     }
 
-    /// A server's state machine diverged (rule 10).
+    /// A server's state machine diverged.
     pub(crate) fn lose_state(&mut self, id: NodeId) {
         let node = self.node(id);
         if !node.is_lost {

@@ -1,4 +1,4 @@
-//! Cluster time across changes of leader (rule 6): it continues while there is a leader, stops while there is none, and
+//! Cluster time across changes of leader: it continues while there is a leader, stops while there is none, and
 //! never runs ahead of the clocks. Otherwise a lease could expire while its holder still relies on it.
 
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Broken links (§4.2.3, §6.2, §9.6, rule 12): how often each kind changes the leader in a minute, and whether writes
+//! Broken links (§4.2.3, §6.2, §9.6): how often each kind changes the leader in a minute, and whether writes
 //! continue. The same table is in `docs/reference/messages.md`, and is compared with it here.
 //!
 //! Time is virtual: all clocks run at the same rate, a message takes a millisecond, and a client proposes a command to

@@ -93,7 +93,7 @@ struct Run {
     trace: DefaultHasher,
     snapshots_installed: u64,
     changes_accepted: u64,
-    /// A server that lost its disk and is not a voter with the new one yet (rule 2). There is at most one, and the
+    /// A server that lost its disk and is not a voter with the new one yet. There is at most one, and the
     /// others are a majority. Until it is replaced there is no other membership change, as an operator would do it.
     wiped: Option<(NodeId, DiskId)>,
     disks_wiped: u64,

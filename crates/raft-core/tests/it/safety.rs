@@ -199,7 +199,7 @@ fn configurations(raft: &Raft) -> Vec<(LogIndex, &Configuration)> {
 /// leader's, or the one before, which the leader may have left in the same step.
 fn check_held(nodes: &BTreeMap<NodeId, Node>, raft: &Raft, position: LogPosition) {
     let suffices = |configuration: &Configuration| {
-        // A replaced disk had the entry when it acknowledged it; its vote is gone, too (rule 2).
+        // A replaced disk had the entry when it acknowledged it; its vote is gone, too.
         let holds = |id: NodeId| {
             let node = &nodes[&id];
             !configuration.has(id, node.config.disk) || node.disk.has(position)
@@ -219,8 +219,8 @@ fn check_held(nodes: &BTreeMap<NodeId, Node>, raft: &Raft, position: LogPosition
     );
 }
 
-/// Rule 1: no message names a term, a vote or a position that is not on its sender's disk. Rule 2: a vote reaches its
-/// candidate.
+/// Durable before sent: no message names a term, a vote or a position that is not on its sender's disk. Also, a vote
+/// reaches its candidate.
 fn check_durable(node: &Node, reached: (NodeId, DiskId), message: &Message) {
     let disk = &node.disk;
     let has_vote = disk.hard_state.voted_for.zip(disk.voted_disk) == Some(reached);

@@ -1,4 +1,4 @@
-//! The messages of the handshake. `docs/internals/formats-wire.md` describes their format, and fixtures test it (rule 11).
+//! The messages of the handshake. `docs/internals/formats-wire.md` describes their format, and fixtures test it.
 //!
 //! New fields and variants are only ever appended, and unknown trailing bytes are ignored. So an older version can
 //! always read which protocol versions a newer one supports, and reject it by name.
@@ -91,13 +91,13 @@ pub struct Welcome {
     pub incarnation: u64,
     /// Its address for clients.
     pub client_address: String,
-    /// Cluster time in nanoseconds. A session opened now begins with it (rule 8).
+    /// Cluster time in nanoseconds. A session opened now begins with it.
     pub cluster_time_ns: u64,
     /// The leader it knows, with its address for clients.
     pub leader: Option<(u64, String)>,
 }
 
-/// Why a connection is rejected. New variants are appended (rule 11).
+/// Why a connection is rejected. New variants are appended.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[non_exhaustive]
 pub enum HandshakeRefusal {

@@ -1,4 +1,4 @@
-//! The handshake identifies both sides, and decides whether the connection is accepted (rules 2 and 3).
+//! The handshake identifies both sides, and decides whether the connection is accepted.
 //!
 //! The dialer sends eight magic bytes and a [`Hello`]. The acceptor responds with a [`Welcome`], or rejects the
 //! connection with a reason. Only 4 KiB are read for each frame, and all has a time limit, so a silent connection costs

@@ -85,7 +85,7 @@ pub enum DecodeError {
         /// The previous entry's term.
         before: u64,
     },
-    /// The entry's stamp is earlier than that of the previous entry (rule 6).
+    /// The entry's stamp is earlier than that of the previous entry.
     #[error("an entry stamped {stamp_ns} ns after one stamped {before_ns} ns")]
     StampGoesBack {
         /// The entry's stamp.

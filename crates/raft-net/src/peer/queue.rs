@@ -1,7 +1,7 @@
 //! The queue of a link: frames on their way from the node to the link's task.
 //!
 //! A frame belongs to the connection that was up when it was queued. It never travels on another one, which may reach
-//! another incarnation of the peer (rule 3). The protocol resends what matters.
+//! another incarnation of the peer. The protocol resends what matters.
 
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -234,7 +234,7 @@ mod tests {
 
     const MIB: usize = 1 << 20;
 
-    /// Rule 3: the connection may end just before a frame is queued for it. The next one does not carry that frame. Nor
+    /// The connection may end just before a frame is queued for it. The next one does not carry that frame. Nor
     /// does a frame reach another process than its recipient.
     #[test]
     fn a_frame_travels_only_on_the_connection_it_was_queued_for() {

@@ -1,6 +1,6 @@
 //! The encoding of the protocol's messages.
 //!
-//! It has types of its own, since formats outlive code (rule 11); `encode` and `decode` convert them. A header has all
+//! It has types of its own, since formats outlive code; `encode` and `decode` convert them. A header has all
 //! fields. The payload has the raw commands of an AppendEntries, which are never re-encoded between a client and the
 //! disks of all members, or a chunk of a snapshot.
 

@@ -1,4 +1,4 @@
-//! The formats, byte for byte (rule 11). Later versions must understand what a release has sent, so a line in `golden/`
+//! The formats, byte for byte. Later versions must understand what a release has sent, so a line in `golden/`
 //! never changes. A new variant adds one.
 //!
 //! Each fixture is a whole frame, compared in both directions. The first number without a fixture must be unknown, so a

@@ -139,7 +139,7 @@ async fn an_exited_peer_is_reported_as_gone() {
     .await;
 }
 
-/// Rule 3: frames queued for one incarnation never reach the next.
+/// Frames queued for one incarnation never reach the next.
 #[tokio::test]
 async fn a_restarted_peer_receives_no_earlier_frames() {
     in_time(async {

@@ -55,7 +55,7 @@ pub enum DiskCompletion {
     Persisted(WriteNumber),
     /// The last submitted formation record is durable.
     FormationSynced,
-    /// The disk is full: the ballast file is spent, and jobs may be waiting for space (F8).
+    /// The disk is full: the ballast file is spent, and jobs may be waiting for space.
     Full,
     /// Disk space is available again.
     HasSpace,

@@ -44,7 +44,7 @@ impl DiskQueue {
     /// wait for space, these wait behind them.
     ///
     /// # Errors
-    /// If the disk fails. Completed jobs are not reported either: the server must stop at once (rule 1).
+    /// If the disk fails. Completed jobs are not reported either: the server must stop at once.
     #[doc(hidden)]
     pub fn run<D: Disk>(
         &mut self,

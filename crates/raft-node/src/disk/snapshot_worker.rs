@@ -17,7 +17,7 @@ const MAX_SNAPSHOT_BYTES: u64 = 1 << 40;
 /// How many bytes one scrub job reads: less than a millisecond of work for a current disk.
 const SCRUB_BYTES: u64 = 1 << 20;
 /// A piece of a copy ends after this many bytes. With the rest of its last chunk it has 1 MiB at most, unless that
-/// chunk holds a large value (rule 13).
+/// chunk holds a large value.
 const COPY_PIECE_BYTES: usize = 512 << 10;
 
 /// Runs the [`SnapshotJob`]s of one server.

@@ -38,7 +38,7 @@ const MAX_REASON_BYTES: usize = 256;
 pub enum PeerMessage {
     /// A message of the protocol.
     Raft(Message),
-    /// A step in the formation of a cluster (rule 2).
+    /// A step in the formation of a cluster.
     Formation(FormationState),
     /// A command, forwarded by a follower to the leader.
     Forward {
@@ -99,7 +99,7 @@ pub enum PeerMessage {
     Introduction {
         /// `HOST:PORT`. A member that may have moved gives two, separated by a comma.
         address: String,
-        /// The sender requests to join: no configuration that it knows names it with its disk (rule 2).
+        /// The sender requests to join: no configuration that it knows names it with its disk.
         is_newcomer: bool,
     },
     /// The members' addresses, for a joining node or a member that has moved. For the leader: where a new disk asks
@@ -220,7 +220,7 @@ impl From<Failure> for ForwardRefusal {
     }
 }
 
-/// The header of a frame of kind [`FrameKind::Node`]. New variants are appended (rule 11).
+/// The header of a frame of kind [`FrameKind::Node`]. New variants are appended.
 #[derive(Serialize, Deserialize)]
 enum Header {
     Formation(FormationState),

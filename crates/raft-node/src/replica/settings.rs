@@ -53,7 +53,7 @@ pub struct ReplicaConfig {
     pub protocol: Config,
     /// Minimum growth of the log, in bytes, that triggers a snapshot (§5.1).
     pub snapshot_threshold_bytes: u64,
-    /// How often this server, as leader, compares the states (rule 10).
+    /// How often this server, as leader, compares the state hashes.
     pub state_check_interval: Duration,
     /// The pause between two rounds of scrubbing.
     pub scrub_interval: Duration,

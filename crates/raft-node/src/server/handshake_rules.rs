@@ -1,4 +1,4 @@
-//! Admission of connections (rules 2 and 3), decided from a view of the node. Does no I/O.
+//! Admission of connections, decided from a view of the node. Does no I/O.
 //!
 //! The handshake keeps clusters apart, not members and non-members: a server of a later configuration must reach those
 //! that have not received it yet (§4.1), and a joining node must be able to ask. The protocol decides whose messages
@@ -266,7 +266,7 @@ impl HandshakeView {
         (is_other_disk && self.cluster != Some(cluster)).then_some(Claim { cluster, id })
     }
 
-    /// While a link reaches one process of a disk, another one must not replace it (rule 18). After a restart, the link
+    /// While a link reaches one process of a disk, another one must not replace it. After a restart, the link
     /// breaks with its next message. So without proof of a clone, the dialler is only asked to try again.
     fn check_process(
         &self,
@@ -414,7 +414,7 @@ impl HandshakeView {
     }
 
     /// Checks the feature level that server `id` announces, on a link in either direction: a server that cannot read
-    /// the log gets no links (rule 14).
+    /// the log gets no links.
     ///
     /// # Errors
     /// If it has to be upgraded.

@@ -1,4 +1,4 @@
-//! A disk that was rolled back learns from its peers what it has forgotten (rule 18).
+//! A disk that was rolled back learns from its peers what it has forgotten.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Full disks (F8): new commands are rejected with the reason, accepted ones are completed, reads are served, and
+//! Full disks: new commands are rejected with the reason, accepted ones are completed, reads are served, and
 //! writes resume once there is space.
 
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Stalled disks, and the limits on what a server accepts meanwhile (F9, H2).
+//! Stalled disks, and the limits on what a server accepts meanwhile.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The feature level rises once all members support it, at the same entry on each, and never falls (rule 14).
+//! The feature level rises once all members support it, at the same entry on each, and never falls.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Formation of a cluster (rule 2): all servers agree on one cluster ID or log why not, whatever is lost, and none
+//! Formation of a cluster: all servers agree on one cluster ID or log why not, whatever is lost, and none
 //! votes before.
 
 use std::collections::BTreeMap;
@@ -175,7 +175,7 @@ fn formation_tolerates_a_disk_failure_at_any_call() {
             cluster.start_all();
             cluster.server(id).disk.fail_after(calls);
             cluster.run_for(Duration::from_secs(2));
-            // A failed disk has ended the process (rule 1). The next one recovers what was synced.
+            // A failed disk has ended the process. The next one recovers what was synced.
             if cluster.is_running(id) {
                 cluster.server(id).disk.heal();
             } else {
@@ -215,8 +215,7 @@ fn disk_wiped_before_formation_takes_part_with_its_new_id() {
     assert!(configuration.has(n(2), cluster.disk_id(n(2))));
 }
 
-/// With the vote of its old disk it could elect a second leader in a term, or one that misses committed entries (rule
-/// 2).
+/// With the vote of its old disk it could elect a second leader in a term, or one that misses committed entries.
 #[test]
 fn disk_wiped_after_formation_is_not_a_voter() {
     for id in [1, 2, 3].map(n) {

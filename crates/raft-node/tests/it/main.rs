@@ -5,16 +5,16 @@
 //! - `commands`, `reads`, `lease_reads`, `transfers`: each request is answered exactly once, and correctly.
 //! - `admission`, `serving`, `succession`: overload, and members that cannot answer. `slow_machines`: their cluster.
 //! - `random`: the same under hundreds of seeds of random faults.
-//! - `formation`, `membership`, `moved_members`: how a cluster forms, and how its members change (§4, rule 2).
-//! - `feature_level`: new features wait until all members support them (rule 14).
+//! - `formation`, `membership`, `moved_members`: how a cluster forms, and how its members change (§4).
+//! - `feature_level`: new features wait until all members support them.
 //! - `leader_changes`: each server reports why the leader changed.
 //! - `lost_entries`, `snapshot_ahead`: corrupt logs and snapshots are repaired.
-//! - `state_check`: a server whose state diverges is quarantined and restored (rule 10).
-//! - `disk_full`, `disk_stalls`: disks without space (F8), and disks that do not respond (F9, H2).
-//! - `slow_links`: links that are slow, or lose only entries (rule 17).
+//! - `state_check`: a server whose state diverges is quarantined and restored.
+//! - `disk_full`, `disk_stalls`: disks without space, and disks that do not respond.
+//! - `slow_links`: links that are slow, or lose only entries.
 //! - `long_commands`, `replay`, `snapshot_times`: long work delays neither heartbeats nor clients.
 //! - `recording`: what viewers get, and what they cost.
-//! - `messages`: the encoding of messages between nodes (rule 11), and the rejection of invalid ones.
+//! - `messages`: the encoding of messages between nodes, and the rejection of invalid ones.
 //! - `node`, `connections`, `embedding`: `Node` with threads, sockets and files.
 //! - `typed`, `durable`, `durable_node`, `leadership`, `backup`, `traps`: what a program builds on a node.
 //! - `sound_programs`, `shapes`, `upgrades`, `dropped_fields`, `rehearsals`, `loans`, `service_life`: an app through its types, versions, sizes and accidents; `apps` is their cluster.

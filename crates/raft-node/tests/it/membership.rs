@@ -1,4 +1,4 @@
-//! Changes of the membership (§4, rule 2): joining nodes, removed servers, and replaced disks.
+//! Changes of the membership (§4): joining nodes, removed servers, and replaced disks.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The messages between nodes: their encoding, byte for byte (rule 11), and the rejection of invalid ones. A line in
+//! The messages between nodes: their encoding, byte for byte, and the rejection of invalid ones. A line in
 //! `golden/` never changes and is never removed; a new variant adds one. `raft-net` has the fixtures of the protocol's
 //! messages.
 

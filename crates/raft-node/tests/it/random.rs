@@ -261,7 +261,7 @@ fn result_of(run: &Run) -> RunResult {
     let is_taken = |event: &&NodeEvent| matches!(event, NodeEvent::SnapshotTaken { .. });
     let is_installed =
         |event: &&NodeEvent| matches!(event, NodeEvent::Protocol { effect: Effect::SnapshotInstalled { .. }, .. });
-    // All states are equal, whatever was lost and whichever server crashed (rule 10).
+    // All states are equal, whatever was lost and whichever server crashed.
     let suspects = |event: &&NodeEvent| event.to_string().contains("ALARM");
     assert_eq!(events().find(suspects), None);
     RunResult {

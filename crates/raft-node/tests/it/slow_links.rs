@@ -1,4 +1,4 @@
-//! Links that are slow, or lose only entries: what the nodes do about them, and what they report (rule 17).
+//! Links that are slow, or lose only entries: what the nodes do about them, and what they report.
 
 use std::time::Duration;
 

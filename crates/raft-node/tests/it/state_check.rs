@@ -1,4 +1,4 @@
-//! A server whose state diverges (rule 10), because of faulty memory or a bug on one machine. It is quarantined when a
+//! A server whose state diverges, because of faulty memory or a bug on one machine. It is quarantined when a
 //! majority disagrees, and restored from a snapshot; its log counts all the time.
 
 use std::time::Duration;

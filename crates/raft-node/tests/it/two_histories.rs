@@ -1,4 +1,4 @@
-//! Majorities that are rolled back, and clusters that are copied: no acknowledged write leaves the disks (rule 18).
+//! Majorities that are rolled back, and clusters that are copied: no acknowledged write leaves the disks.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

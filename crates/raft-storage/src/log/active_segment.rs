@@ -1,4 +1,4 @@
-//! The segment that is being written: it is filled ahead of its batches, and followed by new segments (rule 4, F8).
+//! The segment that is being written: it is filled ahead of its batches, and followed by new segments.
 
 use raft_core::Entry;
 
@@ -37,8 +37,8 @@ pub(crate) struct ActiveSegment<F> {
 
 impl<F: DiskFile> ActiveSegment<F> {
     /// Opens the last segment of a recovered log. What was read may be in the page cache only, if the process was
-    /// killed before its `fdatasync` or that failed (F1). So this rewrites all that no later batch proves durable: the
-    /// last batch, and the filler after it, which also overwrites a torn batch (F4).
+    /// killed before its `fdatasync` or that failed. So this rewrites all that no later batch proves durable: the
+    /// last batch, and the filler after it, which also overwrites a torn batch.
     pub(super) fn reopen<D: Disk<File = F>>(disk: &mut D, last: &LastSegment) -> Result<Self, OpenError> {
         let name = segment::file_name(last.header.number);
         let path = disk.describe(&name);

@@ -1,4 +1,4 @@
-//! The unit of durability (rule 4): a batch of entries, written at once and followed by one `fdatasync`.
+//! The unit of durability: a batch of entries, written at once and followed by one `fdatasync`.
 //!
 //! Its header says where the entries belong, as in an AppendEntries (§5.3). All are of the same term, so a record holds
 //! only what differs. A batch begins on a sector boundary. Filler follows its last record.

@@ -1,4 +1,4 @@
-//! The contents of a segment without tags, where no batch has been written yet (rule 4).
+//! The contents of a segment without tags, where no batch has been written yet.
 //!
 //! Each sector's filler comes from a generator that never changes (PCG XSL-RR 128/64). Its state is the segment's
 //! random ID and its stream the sector's number. The ID never leaves the log, so no client can imitate filler, and the

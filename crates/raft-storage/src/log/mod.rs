@@ -1,4 +1,4 @@
-//! The log on disk (rule 4).
+//! The log on disk.
 //!
 //! | module | what it does |
 //! |---|---|

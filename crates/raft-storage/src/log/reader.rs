@@ -156,7 +156,7 @@ fn check_sequence(path: &str, header: &BatchHeader, at: u64, end: LogEnd) -> Res
 mod tests {
     use super::*;
 
-    /// Each of the three checks suffices alone: a disk may write a whole sector to the wrong place (F12).
+    /// Each of the three checks suffices alone: a disk may write a whole sector to the wrong place.
     #[test]
     fn a_batch_has_one_place_one_number_and_one_predecessor() {
         let end = LogEnd { batch: 6, chain: 0xabcd, ..LogEnd::default() };

@@ -1,4 +1,4 @@
-//! Reads the log after a crash (rule 4, F3 to F5), and decides what an invalid batch is: torn or corrupt.
+//! Reads the log after a crash, and decides what an invalid batch is: torn or corrupt.
 //!
 //! Nothing here writes. What follows the last valid batch of the last segment decides:
 //!

@@ -1,4 +1,4 @@
-//! Reads a corrupt log as far as possible (F3, F12; CTRL, FAST'18).
+//! Reads a corrupt log as far as possible (CTRL, FAST'18).
 //!
 //! Where `recovery` stops, this reads on: it searches for the next valid batch, and within a corrupt batch for the next
 //! valid record. Each batch header and each record has the checksum that it continues, so it can be verified without

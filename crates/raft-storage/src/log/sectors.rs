@@ -1,4 +1,4 @@
-//! The two ways in which a segment shows which of its sectors were written (rule 4).
+//! The two ways in which a segment shows which of its sectors were written.
 
 use std::borrow::Cow;
 

@@ -1,4 +1,4 @@
-//! A file of the log: its name and its header (rule 4).
+//! A file of the log: its name and its header.
 //!
 //! ```text
 //! offset  bytes  field
@@ -21,7 +21,7 @@
 //!
 //! Many disks have physical blocks of 4 KiB but accept writes of 512 bytes, by rewriting the whole block. If that is
 //! interrupted, the rest of the block may be lost. On such disks no two batches share a block. The first
-//! release does not read version 2, so it needs a feature level above 0 (rule 14), or
+//! release does not read version 2, so it needs a feature level above 0, or
 //! [`Storage::align_batches`](crate::Storage::align_batches).
 
 use std::collections::BTreeSet;

@@ -1,4 +1,4 @@
-//! The tag at the end of each sector, which names the segment that wrote it (rule 4).
+//! The tag at the end of each sector, which names the segment that wrote it.
 //!
 //! ```text
 //! offset  bytes  field of a sector

@@ -1,11 +1,11 @@
-//! Appends batches to the log (rule 4, §10.2.1): one write and one `fdatasync` each.
+//! Appends batches to the log (§10.2.1): one write and one `fdatasync` each.
 //!
 //! Invariants:
 //! - A batch only overwrites durable filler, so it never depends on a new file size.
 //! - At least one sector of durable filler follows the last batch, so a truncated file never looks like a complete log.
 //! - A segment that has its name has a durable header, and the previous segment is complete.
 //! - Only filler and new segments allocate space, and nothing depends on them yet. After a lack of space
-//!   ([`WriteError::NoSpace`]) the log is as before the call (F8).
+//!   ([`WriteError::NoSpace`]) the log is as before the call.
 
 use std::collections::VecDeque;
 

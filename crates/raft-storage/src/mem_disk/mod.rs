@@ -2,7 +2,7 @@
 //!
 //! It is as hostile as a disk may be. For each unsynced sector, file size and name, [`MemDisk::crash`] keeps the
 //! durable version or any later one, independently of the others. So a rename may lose both names, and a file may have
-//! new sectors but its old size. After a failed sync the changes count as clean, as on Linux (F1): no later sync makes
+//! new sectors but its old size. After a failed sync the changes count as clean, as on Linux: no later sync makes
 //! them durable.
 //!
 //! Clones share one disk: a test keeps one to crash and corrupt what a [`crate::Storage`] uses.

@@ -1,4 +1,4 @@
-//! Snapshots (§5, rule 9): the state machine's state at one index, and what the protocol must know of it.
+//! Snapshots (§5): the state machine's state at one index, and what the protocol must know of it.
 //!
 //! An error here costs the snapshot only: the log then stays longer. A file whose `fdatasync` failed is removed, not
 //! retried.

@@ -89,7 +89,7 @@ impl<F: DiskFile> GrowingFile<F> {
         self.end - SECTOR
     }
 
-    /// Writes the header and makes the file durable under its name (F6). Returns the file's size.
+    /// Writes the header and makes the file durable under its name. Returns the file's size.
     pub(super) fn put_in_place<D: Disk<File = F>>(
         mut self,
         disk: &mut D,

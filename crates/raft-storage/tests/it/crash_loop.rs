@@ -1,4 +1,4 @@
-//! Writes and crashes in turn (F4, F6), with snapshots and compaction (§5), checked against a model: a vector of
+//! Writes and crashes in turn, with snapshots and compaction (§5), checked against a model: a vector of
 //! entries.
 //!
 //! After each start the directory must hold exactly what was acknowledged, perhaps with the first part of the

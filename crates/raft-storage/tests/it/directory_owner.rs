@@ -1,4 +1,4 @@
-//! A directory belongs to one server, and is open in one process at a time (rule 2).
+//! A directory belongs to one server, and is open in one process at a time.
 
 use raft_core::{ClusterId, Configuration};
 use raft_storage::{Formation, FsDisk, MemDisk, OpenError, Options, Storage, read_log};

@@ -1,4 +1,4 @@
-//! Each changing call fails in turn (F1). Then every later call fails, and the next start loses nothing acknowledged.
+//! Each changing call fails in turn. Then every later call fails, and the next start loses nothing acknowledged.
 
 use raft_core::{ClusterId, Configuration, Incarnation};
 use raft_storage::{Formation, MemDisk, OpenError, Storage, WriteError};

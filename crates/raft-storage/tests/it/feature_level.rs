@@ -1,4 +1,4 @@
-//! The version that keeps older programs out (rule 14) is durable before anything that they cannot read.
+//! The version that keeps older programs out is durable before anything that they cannot read.
 
 use raft_core::{ClusterId, ClusterTime, Configuration, Entry, LogIndex, Payload, Snapshot, Write};
 use raft_storage::{Formation, MemDisk, Snapshots, Storage, feature_level, read_log};
@@ -104,7 +104,7 @@ fn a_formation_of_a_higher_level_changes_the_version() {
     assert_eq!((version(&disk), feature_level(disk).unwrap()), (2, 2));
 }
 
-/// The format never changes (rule 11): the level follows the fields of the first release.
+/// The format never changes: the level follows the fields of the first release.
 #[test]
 fn the_mark_in_bytes() {
     let disk = MemDisk::new();

@@ -1,4 +1,4 @@
-//! The disk changes a byte (F3): this is found, and nothing is truncated.
+//! The disk changes a byte: this is found, and nothing is truncated.
 
 use raft_core::{ClusterId, Configuration, DiskId, LogIndex, Member, Term};
 use raft_storage::{Formation, MemDisk, Recovered, Storage};

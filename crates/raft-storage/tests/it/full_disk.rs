@@ -1,4 +1,4 @@
-//! A full disk (F8): a write without space acknowledges nothing, and succeeds when there is space again.
+//! A full disk: a write without space acknowledges nothing, and succeeds when there is space again.
 
 use proptest::prelude::*;
 use raft_core::{ClusterId, Configuration, Entry, HardState, LogIndex, LogPosition, Term, Write};

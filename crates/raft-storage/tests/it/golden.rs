@@ -1,4 +1,4 @@
-//! Files written by version 1 of each format must be readable for ever (rule 11). A change that breaks this test needs
+//! Files written by version 1 of each format must be readable for ever. A change that breaks this test needs
 //! a new version, with fixtures of its own.
 
 use bytes::Bytes;

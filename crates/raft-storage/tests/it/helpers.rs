@@ -60,7 +60,7 @@ pub(crate) fn filler(segment_id: u128, sector: usize) -> [u8; SECTOR] {
     bytes
 }
 
-/// Raises the feature level of the directory above that of the first release (rule 14).
+/// Raises the feature level of the directory above that of the first release.
 pub(crate) fn raise_feature_level(storage: &mut Storage<impl raft_storage::Disk>) {
     let member = Member { disk: storage.identity().disk, address: String::from("10.0.0.1:7001") };
     let configuration = Configuration::of_voters([(node(1), member)]).with_feature_level(1);
@@ -181,7 +181,7 @@ pub(crate) fn corruption(disk: &MemDisk) -> (String, u64) {
     (path, offset)
 }
 
-/// Checks that a truncated log accepts new entries and keeps them over the next start (F4).
+/// Checks that a truncated log accepts new entries and keeps them over the next start.
 pub(crate) fn check_accepts_entries(disk: &MemDisk, entries: &[Entry]) {
     let (mut storage, recovered) = reopen(disk, 1_000);
     assert_eq!(recovered.entries, entries);

@@ -1,4 +1,4 @@
-//! A name is durable only after the directory's sync (F6).
+//! A name is durable only after the directory's sync.
 
 use raft_core::{ClusterId, Configuration, HardState, Term};
 use raft_storage::{Formation, MemDisk, Storage, Unsynced};

@@ -1,4 +1,4 @@
-//! A later batch proves that an earlier one was durable (rule 4): if that is missing, the log is corrupt, and is not
+//! A later batch proves that an earlier one was durable: if that is missing, the log is corrupt, and is not
 //! truncated.
 
 use raft_storage::{MemDisk, Storage};

@@ -356,7 +356,7 @@ proptest! {
     }
 }
 
-/// The disk has confirmed a write and lost it. What follows proves it (rule 4).
+/// The disk has confirmed a write and lost it. What follows proves it.
 #[test]
 fn a_lost_write_is_corruption() {
     let (disk, log) = long_log();

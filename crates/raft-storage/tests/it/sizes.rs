@@ -1,4 +1,4 @@
-//! Entries and batches of the largest sizes (F10).
+//! Entries and batches of the largest sizes.
 
 use raft_core::{Configuration, DiskId, Entry, HardState, LogIndex, LogPosition, Member, Payload, Term};
 use raft_storage::{Disk, DiskFile, MAX_ENTRY_BYTES, MemDisk, Storage, WriteError};

@@ -1,4 +1,4 @@
-//! Remnants of an overwritten tail are never read (rule 4).
+//! Remnants of an overwritten tail are never read.
 
 use raft_storage::MemDisk;
 

@@ -1,4 +1,4 @@
-//! The power fails while the last batch is being written: any of its sectors may still be filler (F3 to F5).
+//! The power fails while the last batch is being written: any of its sectors may still be filler.
 
 use proptest::prelude::*;
 use raft_storage::{MAX_BATCH_BYTES, MAX_ENTRY_BYTES, MemDisk, Storage};

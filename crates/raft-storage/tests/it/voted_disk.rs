@@ -1,4 +1,4 @@
-//! The disk that a vote is for (rule 2) is persisted and recovered with the vote.
+//! The disk that a vote is for is persisted and recovered with the vote.
 
 use raft_core::{DiskId, HardState, LogIndex, LogPosition, Term};
 use raft_storage::{MemDisk, Storage};

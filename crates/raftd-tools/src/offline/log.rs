@@ -6,7 +6,7 @@
 //! index=3 term=1 stamp=51912003 kind=configuration voters 1 2 members=1=10.0.0.1:7001/DISK,2=10.0.0.2:7001/DISK
 //! index=5 term=1 stamp=60044310 kind=command op=redis epoch=1 part=1 bytes=7 puts=1 deletes=0 changed="redis/0/a"
 //! ```
-//! Stamps are cluster time in nanoseconds (rule 6).
+//! Stamps are cluster time in nanoseconds.
 
 use std::fmt;
 use std::io::{self, Write};

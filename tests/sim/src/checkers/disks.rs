@@ -1,4 +1,4 @@
-//! Acknowledged means durable (rule 1): what a disk has confirmed is there after any crash, and what is committed is
+//! Acknowledged means durable: what a disk has confirmed is there after any crash, and what is committed is
 //! confirmed by the disks of a majority.
 //!
 //! Each disk has a shadow: the hard state and log after its confirmed writes, and the writes in flight.
@@ -90,7 +90,7 @@ impl Shadow {
     }
 
     /// The server is free again once its log is as up to date. Or once it knows up to where it misses nothing that counts: no
-    /// leader may commit entries any more that it had acknowledged and that were not committed (rule 3).
+    /// leader may commit entries any more that it had acknowledged and that were not committed.
     fn pay(&mut self) {
         if let Some(floor) = self.hard_state.floor.filter(|floor| *floor >= self.committed) {
             self.owes = self.owes.min(floor);

@@ -1,4 +1,4 @@
-//! Identity (rule 2): what may keep two servers apart, and when a disk is a voter.
+//! Disk identity: what may keep two servers apart, and when a disk is a voter.
 
 use raft_core::{Configuration, MemberRole, NodeId};
 use raft_net::HandshakeRefusal;

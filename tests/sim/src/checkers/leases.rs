@@ -1,5 +1,6 @@
 //! Keys expire by stamps alone: none with a TTL expires early, whoever the leader is, and all that are due expire when the
-//! leader proposes it (rule 6). All keys of a lease are deleted in one revision, which from feature level 4 on is the lease's own.
+//! leader proposes it. All keys of a lease are deleted in one revision, which from feature level 4 on is the
+//! lease's own.
 //!
 //! Each such key of a run is written once, and by nothing else.
 

@@ -1,4 +1,4 @@
-//! The feature level (rule 14): it begins at one entry, the same on every server, and never falls. No program has anything on its
+//! The feature level: it begins at one entry, the same on every server, and never falls. No program has anything on its
 //! disk or in its log that it does not support.
 
 use std::collections::BTreeMap;

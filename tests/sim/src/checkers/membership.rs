@@ -1,4 +1,4 @@
-//! The configuration is a function of the log (§4.1), changes one step at a time (§4.3, rule 12), and leaders are members.
+//! The configuration is a function of the log (§4.1), changes one step at a time (§4.3), and leaders are members.
 
 use raft_core::{Configuration, Half, LogIndex, MemberRole, NodeId, Payload, Raft, RoleName};
 

@@ -1,4 +1,4 @@
-//! Nothing is done without the right to it (rule 15): no write follows the revocation that it raced with, and no read or
+//! Nothing is done without the right to it: no write follows the revocation that it raced with, and no read or
 //! watch sees what came after one.
 //!
 //! A naive model follows the committed changes. It shares no code with the store, and takes the sender of a write from

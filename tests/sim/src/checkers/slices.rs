@@ -1,4 +1,4 @@
-//! A command that is applied in slices is invisible until a revision of it is complete (rule 13).
+//! A command that is applied in slices is invisible until a revision of it is complete.
 //!
 //! Between two slices a server's state is that of no index, so its hash cannot be compared. The checker reads the server's store
 //! instead, as a client would at that moment. It also counts what else happens there, which shows that the runs get inside commands.

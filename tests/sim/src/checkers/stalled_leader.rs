@@ -1,4 +1,4 @@
-//! A leader with a stalled disk is replaced if the others can commit (F9).
+//! A leader with a stalled disk is replaced if the others can commit.
 //!
 //! A disk is stalled while the durable end of the log does not move, though there are further entries. What counts is the
 //! time in which a majority without the leader is *fit*: its servers run, are reachable, have working disks, and have synced what

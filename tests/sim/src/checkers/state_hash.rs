@@ -1,5 +1,5 @@
-//! Equal state at equal index (rule 10): every server's state is that of the committed log up to its applied index; and so
-//! are the extent and the size of its history (rule 9).
+//! Equal state at equal index: every server's state is that of the committed log up to its applied index; and so
+//! are the extent and the size of its history.
 
 use kv_service::KvMachine;
 use raft_core::LogIndex;

@@ -1,4 +1,4 @@
-//! A transaction is one revision, and does what its operations say, in their order (rule 13).
+//! A transaction is one revision, and does what its operations say, in their order.
 //!
 //! The ledger's reference is the shipped store, so it shows only that servers agree with it. This is a second reading of the
 //! operations on [the table](crate::table), and as naive as possible: each revision is a full copy, and there are no drafts, slices or

@@ -1,4 +1,4 @@
-//! Servers that start on a copy of a disk: beside the original, or in its place (rule 18).
+//! Servers that start on a copy of a disk: beside the original, or in its place.
 //!
 //! The checkers allow a disk only one history, so such a process runs outside the world. It meets the world's servers, in
 //! whatever state they are, through their real handshakes and messages.

@@ -120,7 +120,7 @@ impl World {
         }
     }
 
-    /// The disk failed: the server stops at once (rule 1), and starts again later.
+    /// The disk failed: the server stops at once, and starts again later.
     fn fail_stop(&mut self, node: usize, error: &NodeError) {
         self.judge_guard(node, Guard::of_exit(error), error);
         self.coverage.count(Count::FailStop);

@@ -1,4 +1,4 @@
-//! Other programs handle the files of a running server, which checks its directory once a second (rule 18).
+//! Other programs handle the files of a running server, which checks its directory once a second.
 //!
 //! A clean-up job deletes files, and the server has to write them again. A backup program changes only their times.
 

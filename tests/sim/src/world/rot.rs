@@ -1,4 +1,4 @@
-//! Disks that lose synced data (F3, F12): flipped bits, and misplaced sectors.
+//! Disks that lose synced data: flipped bits, and misplaced sectors.
 //!
 //! Either everything on the disks of a minority may be hit, or the logs on all disks, at different offsets: then intact copies of
 //! each entry are left, though no server may have all of them. What counts is a [`Known`] pair: an entry and the one

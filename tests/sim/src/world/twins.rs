@@ -1,4 +1,4 @@
-//! Two running machines with one node ID, behind one address (rule 2).
+//! Two running machines with one node ID, behind one address.
 //!
 //! A server is cut off and assumed dead. Another machine, with an empty disk, gets its address and later its membership.
 //! Then the first one is reachable again, and the address leads sometimes to one, sometimes to the other. All this time, servers

@@ -41,7 +41,7 @@ pub(crate) struct PeerLinks {
     address: String,
     pub(crate) control: LinkSender,
     /// The process that the control link reaches, as the server knows it. Control messages are meant for that process:
-    /// no vote may reach another one (rule 2).
+    /// no vote may reach another one.
     pub(crate) reached: Option<Recipient>,
     pub(crate) bulk: LinkSender,
 }

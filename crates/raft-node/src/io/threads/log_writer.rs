@@ -1,8 +1,8 @@
 //! The thread that writes the log. No other thread but the event loop is on the path of a write.
 //!
 //! All waiting jobs are done as one batch (group commit), so a slower disk gets larger batches. After a few idle
-//! milliseconds the thread marks the end of the log, off the path of any acknowledgement (rule 4). While the disk is
-//! full, it retries once a second (F8). It checks as often that the files are still in the directory.
+//! milliseconds the thread marks the end of the log, off the path of any acknowledgement. While the disk is
+//! full, it retries once a second. It checks as often that the files are still in the directory.
 
 use std::io;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};

@@ -1,4 +1,4 @@
-//! Compares this server's state with those of the others (rule 10), and stops using one that is wrong.
+//! Compares this server's state with those of the others, and stops using one that is wrong.
 
 use raft_core::{Input, LogIndex};
 

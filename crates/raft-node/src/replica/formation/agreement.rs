@@ -1,4 +1,4 @@
-//! The agreement on a new cluster (rule 2): no election before all listed members have met and synced one cluster ID
+//! The agreement on a new cluster: no election before all listed members have met and synced one cluster ID
 //! and each other's disk IDs.
 //!
 //! Otherwise a member that loses its disk after a vote could return empty under its old node ID and vote again in the

@@ -1,4 +1,4 @@
-//! The formation of the cluster (rule 2), until all listed members have agreed.
+//! The formation of the cluster, until all listed members have agreed.
 //!
 //! A server that has not formed has no protocol, so it can neither vote nor campaign. `agreement` has what the members
 //! agree on, and why that is safe. `claim` keeps a server that has lost its disk from forming a second cluster.

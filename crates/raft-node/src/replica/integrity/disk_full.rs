@@ -1,4 +1,4 @@
-//! A full disk is a state, not a failure (F8): new commands are rejected, accepted ones are completed, and reads are
+//! A full disk is a state, not a failure: new commands are rejected, accepted ones are completed, and reads are
 //! served.
 //!
 //! A server whose disk is full announces it to the others. The leader rejects commands if its own disk is full, or so

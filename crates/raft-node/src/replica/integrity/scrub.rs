@@ -1,4 +1,4 @@
-//! Scrubbing (F12): a running server slowly reads everything on its disk, again and again, and replaces what is corrupt. So
+//! Scrubbing: a running server slowly reads everything on its disk, again and again, and replaces what is corrupt. So
 //! corruption cannot accumulate in the months between two starts.
 //!
 //! A corrupt snapshot is replaced by a new one. A corrupt log is replaced by an intact snapshot and the entries after it, which

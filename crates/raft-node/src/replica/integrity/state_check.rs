@@ -1,4 +1,4 @@
-//! Compares the servers' states (rule 10). A bug or faulty memory can make one diverge silently, and it must not go on
+//! Compares the servers' states. A bug or faulty memory can make one diverge silently, and it must not go on
 //! answering.
 //!
 //! Regularly the leader names an index, the last one of its log. Each server sends all others the hash of its state at

@@ -1,4 +1,4 @@
-//! Keeps a copy of a whole cluster away from its original (rule 18).
+//! Keeps a copy of a whole cluster away from its original.
 //!
 //! A copy has the cluster's ID and its members' disk IDs, so each of its servers looks like a member that has moved. The
 //! difference is in the others: in a copy they run twice, at their configured address and at the one in this server's list.

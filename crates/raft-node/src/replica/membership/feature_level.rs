@@ -1,4 +1,4 @@
-//! The feature level (rule 14): only what all members understand may be sent to them and appended to the log.
+//! The feature level: only what all members understand may be sent to them and appended to the log.
 //!
 //! Each process announces the levels that it supports in its handshakes. The first release announces nothing, which
 //! means level 0. The configuration names the level of the entries after it. The leader raises it once every configured

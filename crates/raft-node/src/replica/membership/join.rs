@@ -1,4 +1,4 @@
-//! Disks that are not members of their cluster (rule 2): how they request to join, and how they are accepted.
+//! Disks that are not members of their cluster: how they request to join, and how they are accepted.
 //!
 //! A *joining node* has a new data directory: no configuration that it knows names it with its disk. A *displaced* disk
 //! was a member until another disk with its node ID took its place. The leader sends it nothing, so it campaigns, and

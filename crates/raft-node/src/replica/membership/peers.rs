@@ -2,7 +2,7 @@
 //! introduced themselves.
 //!
 //! A server also receives messages from servers that its configuration does not name: a member of a later configuration
-//! requests its vote (§4.1), a joining node requests to join (rule 2). They must get responses, which travel on this
+//! requests its vote (§4.1), a joining node requests to join. They must get responses, which travel on this
 //! server's own links. So every server introduces itself on its links with its address.
 
 use std::collections::{BTreeMap, BTreeSet};

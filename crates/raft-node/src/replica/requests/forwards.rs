@@ -28,8 +28,8 @@ pub(super) struct Forwards {
 }
 
 impl Forwards {
-    /// The numbers begin with the incarnation and a random `seed`: a late response to a command of an earlier start
-    /// (rule 3), or of the disk that this one replaced, must not be taken for the response to another command.
+    /// The numbers begin with the incarnation and a random `seed`: a late response to a command of an earlier start,
+    /// or of the disk that this one replaced, must not be taken for the response to another command.
     pub(super) const fn new(seed: u64, incarnation: Incarnation) -> Self {
         let last = seed.wrapping_add(incarnation.0 << FORWARDS_PER_INCARNATION_BITS);
         Self { sent: BTreeMap::new(), last }

@@ -1,4 +1,4 @@
-//! Disks that are rolled back or copied (rule 18). Such a disk is intact and has its member's ID, so only its peers can
+//! Disks that are rolled back or copied. Such a disk is intact and has its member's ID, so only its peers can
 //! know that it has forgotten a vote or an entry.
 //!
 //! Each server remembers what it has heard from every member's disk, and repeats that to the disk: in each handshake, which
@@ -7,7 +7,7 @@
 //!
 //! An outdated server takes no part in the protocol. A server whose history contradicts a leader's (`fork`) ignores only that leader, so
 //! a majority that shares its history elects another one. Once a leader has kept its majority without either kind of server,
-//! that server gives up its disk ID, sets its files aside, and rejoins as a learner (rule 2).
+//! that server gives up its disk ID, sets its files aside, and rejoins as a learner.
 //!
 //! A copy that runs beside its original may have forgotten nothing yet. The member is the process that this server's own
 //! link reaches, and another one waits until that link ends. It is a clone only if the first process still answers afterwards.
@@ -242,12 +242,12 @@ impl RollbackCheck {
         }
 
         // A process that gets no replies sends nothing but pre-votes. If it is a copy, its incarnation would silence the
-        // original (rule 3).
+        // original.
         let is_unreached = |peer_disk: &PeerDisk| peer_disk.announced.is_some() && peer_disk.reached != Some(from);
         !matches!(body, Body::PreVote { .. }) || !self.disks.get(&(from.id, from.disk)).is_some_and(is_unreached)
     }
 
-    /// Notes the term, the vote and the entries that a message names, which are durable at its sender (rule 1).
+    /// Notes the term, the vote and the entries that a message names, which are durable at its sender.
     pub(in crate::replica) fn note_message(
         &mut self,
         shared: &mut Shared,
@@ -264,7 +264,7 @@ impl RollbackCheck {
             return;
         }
 
-        // A restart voids what was acknowledged and is not committed (rule 3).
+        // A restart voids what was acknowledged and is not committed.
         if from.incarnation.0 > promises.incarnation {
             promises.incarnation = from.incarnation.0;
             *acknowledged = None;

@@ -1,4 +1,4 @@
-//! Notices that the leader has another history than this server (rule 18).
+//! Notices that the leader has another history than this server.
 //!
 //! Raft rules that out (Leader Completeness and Log Matching, §3.6), unless a majority has forgotten entries, because their disks
 //! were rolled back. The leader would then replace acknowledged writes that only this server still has.

@@ -1,4 +1,4 @@
-//! Cluster time between entries, as this server estimates it (rule 6).
+//! Cluster time between entries, as this server estimates it.
 
 use raft_core::{ClusterTime, Instant};
 

@@ -32,7 +32,7 @@ use crate::observe::counters::Counters;
 use crate::observe::event::NodeEvent;
 use crate::observe::recorder::{Describe, Observation, Recorder, Subject};
 
-/// A formed cluster (rule 2).
+/// A formed cluster.
 #[derive(Debug)]
 pub(super) struct Formed {
     pub(super) cluster: ClusterId,
@@ -174,12 +174,12 @@ impl Shared {
         self.configuration().map_or(self.config.listed.is_empty(), Configuration::is_empty)
     }
 
-    /// Whether the sender is a member, with the disk that the configuration names (rule 2).
+    /// Whether the sender is a member, with the disk that the configuration names.
     pub(super) fn is_member(&self, from: PeerIdentity) -> bool {
         self.configuration().is_some_and(|configuration| configuration.has(from.id, from.disk))
     }
 
-    /// The feature level of the entries that this server appends next (rule 14).
+    /// The feature level of the entries that this server appends next.
     pub(super) fn feature_level(&self) -> u32 {
         self.configuration().map_or(0, Configuration::feature_level)
     }

@@ -309,7 +309,7 @@ impl<M: StateMachine> Snapshots<M> {
         Some(snapshot)
     }
 
-    /// Completes the snapshot once the log on this disk reaches its last included entry (rule 9). Under steady load a
+    /// Completes the snapshot once the log on this disk reaches its last included entry. Under steady load a
     /// slow disk is always slightly behind the applied entries, but never for as long as a snapshot takes.
     pub(super) fn finish(&mut self, shared: &Shared) {
         let Some(raft) = shared.raft() else { return };
