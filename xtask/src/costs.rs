@@ -7,9 +7,8 @@ use std::process::{Command, ExitCode, Stdio};
 
 use anyhow::{Context, Result, ensure};
 use raftd_local::cargo::{build, cargo, optimised_build, target_directory, workspace_root};
+use raftd_local::tools::succeed;
 use serde_json::Value;
-
-use crate::program::succeed;
 
 const COUNTS: &str = "tests/costs/counts.txt";
 const HEADING: &str =

@@ -24,7 +24,7 @@ pub(crate) struct Arguments {
     /// The target [default: all]
     target: Option<String>,
     /// Minutes per target
-    #[arg(long, value_name = "M", default_value_t = 30, value_parser = crate::numbers::within(1..=u64::MAX))]
+    #[arg(long, value_name = "M", default_value_t = 30, value_parser = raftd_local::numbers::within(1..=u64::MAX))]
     minutes: u64,
 }
 

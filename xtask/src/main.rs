@@ -9,13 +9,11 @@ mod costs;
 mod fuzz;
 mod mutants;
 mod node;
-mod numbers;
 mod package;
 mod platform;
 mod playground;
 mod program;
 mod sim;
-mod tuning;
 mod upgrade;
 
 use std::process::ExitCode;

@@ -1,10 +1,8 @@
-//! Running the workspace's own test programs, and the system's tools.
+//! Running the workspace's own test programs.
 
-use std::fs;
-use std::path::Path;
 use std::process::{Command, ExitCode, ExitStatus};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use raftd_local::cargo::{Built, build, build_as_tested, optimised_build, workspace_root};
 
 /// Runs a test program with `arguments`, from the build of `cargo test --workspace`. Returns its exit status.
@@ -31,25 +29,4 @@ fn run(built: &Built, program: &str, arguments: &[String]) -> Result<ExitCode> {
 /// The exit status to end with after a program that ended so; 1 if a signal killed it.
 pub(crate) fn exit_code(status: ExitStatus) -> ExitCode {
     ExitCode::from(status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(1))
-}
-
-/// Runs a tool.
-///
-/// # Errors
-/// If it is not installed, or fails.
-pub(crate) fn succeed(command: &mut Command) -> Result<()> {
-    let tool = command.get_program().display().to_string();
-    let status = command.status().with_context(|| format!("cannot run {tool}; is it installed?"))?;
-    ensure!(status.success(), "{tool} failed ({status})");
-    Ok(())
-}
-
-/// Removes a folder with all that is in it, if it exists.
-pub(crate) fn remove_folder(folder: &Path) -> Result<()> {
-    match fs::remove_dir_all(folder) {
-        Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-            Err(error).with_context(|| format!("cannot remove {}", folder.display()))
-        }
-        Ok(()) | Err(_) => Ok(()),
-    }
 }

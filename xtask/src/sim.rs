@@ -34,10 +34,10 @@ struct MutantArguments {
     /// The bugs to plant [default: all]
     names: Vec<String>,
     /// Plant only so many, spread over the catalogue; each commit chooses others
-    #[arg(long, value_name = "N", conflicts_with = "names", value_parser = crate::numbers::within(1..=u16::MAX))]
+    #[arg(long, value_name = "N", conflicts_with = "names", value_parser = raftd_local::numbers::within(1..=u16::MAX))]
     sample: Option<u16>,
     /// Maximum number of seeds per bug; the run fails if a bug survives them all
-    #[arg(long, default_value_t = 20_000, value_parser = crate::numbers::within(0..=u64::MAX))]
+    #[arg(long, default_value_t = 20_000, value_parser = raftd_local::numbers::within(0..=u64::MAX))]
     seeds: u64,
     /// Also print a table in Markdown
     #[arg(long)]

@@ -8,8 +8,9 @@ use std::process::{Command, ExitCode, Output, Stdio};
 
 use anyhow::{Context, Result, bail, ensure};
 use raftd_local::cargo::{build, cargo, target_directory, workspace_root};
+use raftd_local::tools::{remove_folder, succeed};
 
-use crate::program::{remove_folder, run_program, succeed};
+use crate::program::run_program;
 
 /// The folder of the recorded releases. Each has a folder in it that is named after its version.
 const RELEASES: &str = "tests/compat/releases";

@@ -50,11 +50,10 @@ use measure::{Bench, Effort};
 use nodes::Nodes;
 use part::Part;
 use raftd_local::cargo::{Built, Profile, build_programs, target_directory, workspace_root};
+use raftd_local::shipped::{self, LOADER, PROGRAMS};
 use results::{Point, Results, Section};
 use setting::Setting;
 use system::{System, Tuning};
-
-use crate::tuning::{self, LOADER, PROGRAMS};
 
 /// The exit status if a program is not installed.
 const MISSING_PROGRAM: u8 = 3;
@@ -69,7 +68,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_delimiter = ',', value_name = "PART,..")]
     only: Vec<Part>,
     /// Number of rounds; in each, every system is measured once
-    #[arg(long, value_name = "N", default_value_t = 3, value_parser = crate::numbers::within(1..=20_u64))]
+    #[arg(long, value_name = "N", default_value_t = 3, value_parser = raftd_local::numbers::within(1..=20_u64))]
     rounds: u64,
     /// Measure one short round of a plain release build, as a check; the page goes to target/bench
     #[arg(long)]
@@ -143,7 +142,7 @@ fn measure(arguments: &Arguments, folder: &Path, mut keep: impl FnMut(Part, Sect
     let directory = match &arguments.programs {
         Some(directory) => directory.clone(),
         None if arguments.quick => build_programs(&PROGRAMS, Profile::Release)?.find("raftd")?.with_file_name(""),
-        None => tuning::build_shipped()?,
+        None => shipped::build_shipped()?,
     };
     let built = Built::in_directory(&directory, &PROGRAMS)?;
     let given_loader = arguments.programs.as_ref().and_then(|given| Built::in_directory(given, &[LOADER]).ok());
@@ -151,11 +150,11 @@ fn measure(arguments: &Arguments, folder: &Path, mut keep: impl FnMut(Part, Sect
     // raftd goes last, because it takes a snapshot some seconds after it was filled, which would disturb the next system.
     let systems = arguments.against.iter().copied().chain([System::Raftd]);
     let programs = systems.map(|system| system.programs(&built, &loader)).collect::<Result<Vec<_>>>()?;
-    let setting = Setting::of_this_run(&programs, command(), tuning::method_of(&directory))?;
+    let setting = Setting::of_this_run(&programs, command(), shipped::method_of(&directory))?;
     let effort = if arguments.quick { Effort::QUICK } else { Effort::full(arguments.rounds) };
     let bench = Bench { programs, folder: folder.join("data"), bullmq, effort };
     // An interrupted run leaves its data.
-    crate::program::remove_folder(&bench.folder)?;
+    raftd_local::tools::remove_folder(&bench.folder)?;
     std::fs::create_dir_all(&bench.folder)?;
 
     let mut filled = Vec::new();

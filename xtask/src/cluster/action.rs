@@ -2,13 +2,13 @@
 
 use anyhow::{Context, Result, bail};
 use clap::Subcommand;
+use raftd_local::numbers::{node_id, within};
 
 use super::control::{self, Reply, Request};
 use super::folder::Folder;
 use super::links::{Link, MAX_DELAY_MS, Selection};
 use super::sieve::MessageKind;
 use super::{command, view};
-use crate::numbers::{node_id, within};
 
 /// A command for a running cluster.
 #[derive(Subcommand)]

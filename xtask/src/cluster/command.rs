@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
 
 use anyhow::{Result, bail};
+use raftd_local::tools::remove_folder;
 
 use super::control::{self, NodeReport, ProcessState, Report};
 use super::folder::{Folder, shown};
 use super::links::{self, Link};
 use super::view::{self, View};
-use crate::program::remove_folder;
 
 /// Prints a table of the nodes.
 ///

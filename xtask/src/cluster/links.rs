@@ -14,12 +14,12 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
+use raftd_local::numbers::node_id;
 use serde::{Deserialize, Serialize};
 
 use super::formation::Formation;
 use super::proxy::{Condition, Proxy};
 use super::sieve::MessageKind;
-use crate::numbers::node_id;
 
 /// Far beyond an election timeout; a longer delay would show nothing new.
 pub(crate) const MAX_DELAY_MS: u32 = 1000;

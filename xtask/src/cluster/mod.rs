@@ -80,7 +80,7 @@ enum Task {
 #[derive(clap::Args, Default, PartialEq)]
 struct UpOptions {
     /// Number of nodes [default: 3, or that of the existing cluster]
-    #[arg(short, long, value_parser = crate::numbers::within(1..=u64::from(formation::MAX_NODES)))]
+    #[arg(short, long, value_parser = raftd_local::numbers::within(1..=u64::from(formation::MAX_NODES)))]
     nodes: Option<u64>,
     /// Build with optimisations
     #[arg(long)]

@@ -9,6 +9,7 @@ use std::time::Instant;
 use anyhow::{Context, Result, bail, ensure};
 use raftd_local::certificates::server_flags;
 use raftd_local::ports::is_free;
+use raftd_local::tools::remove_folder;
 use raftd_local::{Server, System};
 use rustix::process::Signal;
 use tokio::sync::broadcast;
@@ -19,7 +20,6 @@ use super::folder::Folder;
 use super::formation::Formation;
 use super::links::{Link, LinkChange, Links, Selection};
 use super::sieve::MessageKind;
-use crate::program::remove_folder;
 
 /// A front that falls further behind is disconnected.
 const MAX_UNREAD_ENDS: usize = 256;

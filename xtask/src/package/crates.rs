@@ -9,9 +9,8 @@ use std::process::Command;
 
 use anyhow::{Context, Result, anyhow};
 use raftd_local::cargo::{cargo, target_directory, workspace_root};
+use raftd_local::tools::{remove_folder, succeed};
 use toml::{Table, Value};
-
-use crate::program::{remove_folder, succeed};
 
 /// The crates, and their names in a registry.
 const NAMES: [(&str, &str); 21] = [

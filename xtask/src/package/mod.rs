@@ -40,7 +40,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
         Some(Part::Programs) => programs::package(arguments.debug)?,
         Some(Part::Binaries) => {
             ensure!(!arguments.debug, "--only binaries always optimises; `cargo build` makes unoptimised programs");
-            println!("{}", crate::tuning::build_shipped()?.display());
+            println!("{}", raftd_local::shipped::build_shipped()?.display());
         }
         Some(Part::Crates) => crates::package(arguments.verify)?,
         None => {

@@ -7,9 +7,8 @@ use std::process::Command;
 
 use anyhow::{Context, Result};
 use raftd_local::cargo::{Built, Profile, build_programs, target_directory, workspace_root};
-
-use crate::program::{remove_folder, succeed};
-use crate::tuning::{PROGRAMS, build_shipped};
+use raftd_local::shipped::{PROGRAMS, build_shipped};
+use raftd_local::tools::{remove_folder, succeed};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// The program that writes man pages and completions.

@@ -9,14 +9,17 @@ pub mod certificates;
 pub mod child;
 pub mod hosts;
 pub mod log;
+pub mod numbers;
 pub mod patience;
 mod platform;
 pub mod ports;
 pub mod process;
 mod server;
+pub mod shipped;
 pub mod skips;
 mod slow_disk;
 mod system;
+pub mod tools;
 pub mod usage;
 pub mod wait;
 

@@ -6,14 +6,15 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
-use raftd_local::cargo::{Profile, build, build_programs, cargo, target_directory, workspace_root};
-use raftd_local::child::bound_to_us;
 
-use crate::program::{remove_folder, succeed};
+use crate::cargo::{Profile, build, build_programs, cargo, target_directory, workspace_root};
+use crate::child::bound_to_us;
+use crate::tools::{remove_folder, succeed};
 
-pub(crate) const PROGRAMS: [&str; 2] = ["raftd", "raftctl"];
+/// The programs that are shipped.
+pub const PROGRAMS: [&str; 2] = ["raftd", "raftctl"];
 /// The load generator. It is a plain release build, so that it favours no system.
-pub(crate) const LOADER: &str = "raftd-load";
+pub const LOADER: &str = "raftd-load";
 /// The file beside the programs that says how they were built.
 const METHOD_FILE: &str = "build-method";
 const PROFDATA: &str = "llvm-profdata";
@@ -21,7 +22,7 @@ const PROFDATA: &str = "llvm-profdata";
 const FLAG_SEPARATOR: &str = "\x1f";
 
 /// Builds [`PROGRAMS`], and returns the directory that has them.
-pub(crate) fn build_shipped() -> Result<PathBuf> {
+pub fn build_shipped() -> Result<PathBuf> {
     let directory = target_directory()?.join("package/bin");
     let compiler = Compiler::find()?;
     let (built, method) = match compiler.profdata() {
@@ -45,7 +46,7 @@ pub(crate) fn build_shipped() -> Result<PathBuf> {
 }
 
 /// How the programs in `directory` were built, if they are from [`build_shipped`].
-pub(crate) fn method_of(directory: &Path) -> Option<String> {
+pub fn method_of(directory: &Path) -> Option<String> {
     fs::read_to_string(directory.join(METHOD_FILE)).ok().map(|line| line.trim().to_owned())
 }
 

@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use std::str::FromStr;
 
 /// Returns a parser of the numbers in `range`.
-pub(crate) fn within<N>(range: RangeInclusive<N>) -> impl Fn(&str) -> Result<N, String> + Clone
+pub fn within<N>(range: RangeInclusive<N>) -> impl Fn(&str) -> Result<N, String> + Clone
 where
     N: FromStr + PartialOrd + Display + Clone,
 {
@@ -16,7 +16,7 @@ where
 }
 
 /// Parses `1`, or `n1` as the prompt and the logs name that node.
-pub(crate) fn node_id(text: &str) -> Result<u64, &'static str> {
+pub fn node_id(text: &str) -> Result<u64, &'static str> {
     let digits = text.strip_prefix(['n', 'N']).unwrap_or(text);
     digits.parse().map_err(|_| "expected a node ID, such as 1 or n1")
 }
