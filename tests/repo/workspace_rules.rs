@@ -91,6 +91,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
         ],
     ),
     ("raftd-local", &[]),
+    ("raftd-bench", &["raftd-local"]),
     ("raftd-manuals", &["raftd", "raftctl"]),
     ("raftd-playground", &["kv-service", "kv-store", "raft-core", "raft-net", "raft-node", "raft-view"]),
     ("xtask", &["raft-core", "raftd-local"]),
@@ -194,7 +195,8 @@ fn nothing_is_left_undone_and_no_test_waits_for_a_fixed_time() {
             }
             let is_test = folder == "tests" || source.components().any(|part| part.as_os_str() == "tests");
             let sleeps = concat!("thread::", "sleep");
-            let may_sleep = !is_test || source.ends_with("local/src/patience.rs");
+            let is_measurement = source.starts_with(workspace_root().join("tests/bench/compare"));
+            let may_sleep = !is_test || is_measurement || source.ends_with("local/src/patience.rs");
             assert!(may_sleep || !text.contains(sleeps), "{} sleeps; use `patience::until`", source.display());
         }
     }

@@ -1,8 +1,7 @@
-//! `cargo xtask`: local clusters, benchmarks and the CI gate.
+//! `cargo xtask`: local clusters and the CI gate. It forwards to the simulator, the benchmark and other programs in `tests`.
 //!
 //! It runs `raftd` and `raftctl` as programs and links neither, so that it compiles quickly and shows what any operator would see.
 
-mod bench;
 mod ci;
 mod cluster;
 mod costs;
@@ -52,7 +51,7 @@ enum Task {
     /// Fuzz everything that reads untrusted bytes; needs nightly and cargo-fuzz
     Fuzz(fuzz::Arguments),
     /// Measure raftd, and etcd for comparison, under the same load
-    Bench(bench::Arguments),
+    Bench(sim::Forwarded),
     /// Build a .deb, a .tar.gz and the crates for a registry, in target/package; publishes nothing
     Package(package::Arguments),
     /// Build docs/playground.html: the live view with a cluster in WebAssembly
@@ -79,7 +78,7 @@ fn main() -> ExitCode {
         Task::Disks(arguments) => sim::run_disks(&arguments),
         Task::Upgrade(arguments) => upgrade::run(&arguments),
         Task::Fuzz(arguments) => fuzz::run(&arguments),
-        Task::Bench(arguments) => bench::run(&arguments),
+        Task::Bench(arguments) => sim::run_bench(&arguments),
         Task::Package(arguments) => package::run(&arguments),
         Task::Playground(arguments) => playground::run(&arguments),
         Task::Node(arguments) => node::run(arguments),

@@ -1,13 +1,18 @@
-//! `cargo xtask sim`, `model`, `differential` and `disks`: build a test program and run it with the given arguments.
+//! `cargo xtask sim`, `model`, `differential`, `disks` and `bench`: build a test program and run it with the given arguments.
 //! `sim --mutants` shows that the simulator finds bugs.
 
-use std::process::ExitCode;
+use std::os::unix::process::CommandExt;
+use std::process::{Command, ExitCode};
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use clap::Parser;
+use raftd_local::cargo::{build, cargo};
 
 use crate::mutants;
 use crate::program::{run_optimised, run_program};
+
+/// The package in `tests/bench/compare`, and its program.
+const BENCH: &str = "raftd-bench";
 
 /// The arguments of a test program, which has its own `--help`.
 #[derive(clap::Args)]
@@ -80,4 +85,16 @@ pub(crate) fn run_differential(arguments: &Forwarded) -> Result<ExitCode> {
 /// If cargo cannot be run.
 pub(crate) fn run_disks(arguments: &Forwarded) -> Result<ExitCode> {
     run_program("disks", &arguments.rest)
+}
+
+/// Becomes the benchmark, so that its servers end with this process. Exit status: 0 measured, 1 failed, 3 a program is not installed.
+///
+/// # Errors
+/// If it cannot be built or run.
+pub(crate) fn run_bench(arguments: &Forwarded) -> Result<ExitCode> {
+    // It only waits for other programs, so it needs no optimisation. With the features of xtask, it shares its dependencies.
+    let built = build(cargo().args(["build", "--quiet", "-p", BENCH, "-p", "xtask", "--bin", BENCH]))?;
+
+    let error = Command::new(built.find(BENCH)?).args(&arguments.rest).exec();
+    Err(error).with_context(|| format!("cannot run {BENCH}"))
 }

@@ -206,11 +206,15 @@ fn parse_id(word: &str) -> u64 {
 /// # Panics
 /// If there is no shell.
 pub fn run_shell(programs: &Programs, endpoints: &str, folder: &Path, command: &str) -> Output {
-    let output = Command::new("sh")
+    let mut shell = Command::new("sh");
+    // The benchmark is built when it is called, which needs the user's toolchain.
+    if !command.contains("xtask bench ") {
+        shell.env_clear().env("PATH", "/usr/bin:/bin");
+    }
+
+    let output = shell
         .args(["-c", &format!("{DEFINITIONS}{command}")])
         .current_dir(folder)
-        .env_clear()
-        .env("PATH", "/usr/bin:/bin")
         .env("SERVER", &programs.raftd)
         .env("CLIENT", &programs.raftctl)
         .env("XTASK", xtask())

@@ -17,7 +17,6 @@ pub mod process;
 mod server;
 pub mod shipped;
 pub mod skips;
-mod slow_disk;
 mod system;
 pub mod tools;
 pub mod usage;
@@ -27,7 +26,6 @@ pub use hosts::Hosts;
 pub use ports::Ports;
 pub use process::Process;
 pub use server::Server;
-pub use slow_disk::SlowDisk;
 pub use system::{Peers, System};
 
 /// Whether the programs are built with their portable forms, although the system may have more.

@@ -12,11 +12,11 @@ use anyhow::{Context, Result, ensure};
 use raftd_local::hosts::{Host, Hosts, Link};
 use raftd_local::usage::peak_resident_bytes;
 
-use super::measure::{Bench, NODES, Window};
-use super::nodes::Nodes;
-use super::part::Part;
-use super::results::{Figures, ONLY_STEP, Point};
-use super::system::{Programs, System, Tuning};
+use crate::measure::{Bench, NODES, Window};
+use crate::nodes::Nodes;
+use crate::part::Part;
+use crate::results::{Figures, ONLY_STEP, Point};
+use crate::system::{Programs, System, Tuning};
 
 const MEMBERS: [Host; NODES] = [1, 2, 3];
 

@@ -4,11 +4,11 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 
-use super::loads::{BUSY, SATURATED, SINGLE};
-use super::part::Part;
-use super::results::{ONLY_STEP, Results};
-use super::system::System;
-use super::table::{Unit, markdown};
+use crate::loads::{BUSY, SATURATED, SINGLE};
+use crate::part::Part;
+use crate::results::{ONLY_STEP, Results};
+use crate::system::System;
+use crate::table::{Unit, markdown};
 
 const START: &str = "<!-- `cargo xtask bench` writes from here.. -->\n";
 const END: &str = "<!-- ..to here. -->\n";

@@ -1,12 +1,12 @@
 //! What the page shows of the parts in which clients ask for too much: `overload`, `overload-protocols` and `reconnect`.
 
-use super::block::Block;
-use super::overload::{Bottleneck, LOADS_PERCENT, OVERLOADS_PERCENT, PROTOCOLS, RECOVERY_LIMIT};
-use super::plot::{Scale, draw_bars};
-use super::reconnect::CLIENTS;
-use super::results::{ONLY_STEP, Section};
-use super::system::System;
-use super::table::{Bars, Unit, markdown};
+use crate::block::Block;
+use crate::overload::{Bottleneck, LOADS_PERCENT, OVERLOADS_PERCENT, PROTOCOLS, RECOVERY_LIMIT};
+use crate::plot::{Scale, draw_bars};
+use crate::reconnect::CLIENTS;
+use crate::results::{ONLY_STEP, Section};
+use crate::system::System;
+use crate::table::{Bars, Unit, markdown};
 
 /// From ms to s.
 const SECONDS: Unit = Unit { divisor: 1_000.0, decimals: 1 };
@@ -159,7 +159,7 @@ pub(crate) fn reconnect(section: &Section) -> Block {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::bench::results::tests::section;
+    use crate::results::tests::section;
 
     #[test]
     fn the_end_of_the_load_is_not_taken_for_a_recovery() {

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 
-use super::nodes::Nodes;
-use super::part::Part;
-use super::results::{Figures, Point};
-use super::system::{Programs, System, Tuning};
+use crate::nodes::Nodes;
+use crate::part::Part;
+use crate::results::{Figures, Point};
+use crate::system::{Programs, System, Tuning};
 
 /// The usual size of a cluster.
 pub(crate) const NODES: usize = 3;

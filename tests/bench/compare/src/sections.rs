@@ -1,14 +1,14 @@
 //! What the page shows of each part. The prose says how a figure was measured, and never how it came out: it has to hold for every run.
 
-use super::block::Block;
-use super::curves::{self, Curve};
-use super::loads::{BUSY, FLOOR, SATURATED, SINGLE};
-use super::overload_sections::{OVERLOAD_METHOD, PROTOCOLS_METHOD, RECONNECT_METHOD, overload, protocols, reconnect};
-use super::part::Part;
-use super::plot::{Line, Scale, draw, draw_bars};
-use super::results::{ONLY_STEP, Section, median};
-use super::system::System;
-use super::table::{Bars, Row, Unit, comparison, markdown, number, whole_number};
+use crate::block::Block;
+use crate::curves::{self, Curve};
+use crate::loads::{BUSY, FLOOR, SATURATED, SINGLE};
+use crate::overload_sections::{OVERLOAD_METHOD, PROTOCOLS_METHOD, RECONNECT_METHOD, overload, protocols, reconnect};
+use crate::part::Part;
+use crate::plot::{Line, Scale, draw, draw_bars};
+use crate::results::{ONLY_STEP, Section, median};
+use crate::system::System;
+use crate::table::{Bars, Row, Unit, comparison, markdown, number, whole_number};
 
 /// The section of a part, without its heading.
 pub(crate) fn blocks(part: Part, section: &Section) -> Vec<Block> {

@@ -2,10 +2,10 @@
 
 use anyhow::Result;
 
-use super::measure::{Bench, NODES};
-use super::part::Part;
-use super::results::{Figures, ONLY_STEP, Point};
-use super::system::Programs;
+use crate::measure::{Bench, NODES};
+use crate::part::Part;
+use crate::results::{Figures, ONLY_STEP, Point};
+use crate::system::Programs;
 
 impl Bench {
     /// Nothing here is timed, so the clusters with small values have their second rest while those with large ones work.

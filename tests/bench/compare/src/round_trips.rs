@@ -7,13 +7,13 @@ use anyhow::{Context, Result, ensure};
 use raftd_local::child::bound_to_us;
 use raftd_local::hosts::{Host, Hosts, Link};
 
-use super::measure::{Bench, NODES, Window};
-use super::nodes::Nodes;
-use super::part::Part;
-use super::recovery::timed;
-use super::results::{Figures, ONLY_STEP, Point, median};
-use super::system::{Programs, System, Tuning};
-use super::tools::output_of;
+use crate::measure::{Bench, NODES, Window};
+use crate::nodes::Nodes;
+use crate::part::Part;
+use crate::recovery::timed;
+use crate::results::{Figures, ONLY_STEP, Point, median};
+use crate::system::{Programs, System, Tuning};
+use crate::tools::output_of;
 
 /// The host without a node. Node N runs on host N.
 const CLIENTS: [Host; 1] = [0];

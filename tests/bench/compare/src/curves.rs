@@ -6,11 +6,11 @@ use std::time::Duration;
 use anyhow::Result;
 use rustix::process::Signal;
 
-use super::measure::Bench;
-use super::nodes::Nodes;
-use super::results::Point;
-use super::system::{System, Tuning};
-use super::table::whole_number;
+use crate::measure::Bench;
+use crate::nodes::Nodes;
+use crate::results::Point;
+use crate::system::{System, Tuning};
+use crate::table::whole_number;
 
 /// A slow follower runs for this long, and is then paused for as long.
 const STRIDE: Duration = Duration::from_millis(50);

@@ -12,12 +12,12 @@ use raftd_local::Process;
 use raftd_local::child::bound_to_us;
 use serde_json::Value;
 
-use super::measure::{Bench, NODES, Window};
-use super::nodes::Nodes;
-use super::part::Part;
-use super::results::{Figures, ONLY_STEP, Point, median};
-use super::system::{Programs, System, Tuning};
-use super::tools::{output_of, redis_program};
+use crate::measure::{Bench, NODES, Window};
+use crate::nodes::Nodes;
+use crate::part::Part;
+use crate::results::{Figures, ONLY_STEP, Point, median};
+use crate::system::{Programs, System, Tuning};
+use crate::tools::{output_of, redis_program};
 
 /// `valkey-benchmark` replaces the words between underscores.
 const SET: &str = "SET key:__rand_int__ __data__";

@@ -2,10 +2,10 @@
 
 use anyhow::Result;
 
-use super::measure::{Bench, NODES};
-use super::nodes::Nodes;
-use super::results::Point;
-use super::system::{System, Tuning};
+use crate::measure::{Bench, NODES};
+use crate::nodes::Nodes;
+use crate::results::Point;
+use crate::system::{System, Tuning};
 
 pub(crate) const CLIENTS: u64 = 1_000;
 

@@ -7,7 +7,7 @@ use anyhow::Result;
 use raftd_local::cargo::{target_directory, workspace_root};
 use serde::{Deserialize, Serialize};
 
-use super::system::Programs;
+use crate::system::Programs;
 
 /// Machine, versions and command.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -40,7 +40,7 @@ impl Setting {
         let folder = target_directory()?;
         let folder = folder.to_string_lossy();
         let changed =
-            !output_of("git", &["status", "--porcelain", "--", "crates", "tests/bench/load", "xtask"]).is_empty();
+            !output_of("git", &["status", "--porcelain", "--", "crates", "tests/bench", "tests/harness"]).is_empty();
         let commit = output_of("git", &["rev-parse", "--short", "HEAD"]);
         Ok(Self {
             machine: format!("{cores} cores of {processor}, {} GiB", memory_kib.div_ceil(1 << 20)),

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `part` | the parts of the benchmark |
 //! | `system`, `tools` | the systems with their flags, and the other programs that a run needs |
-//! | `nodes` | starts a cluster for a measurement |
+//! | `nodes`, `slow_disk` | start a cluster for a measurement |
 //! | `measure` | what all measurements share: their length, and taking turns |
 //! | `loads`, `redis`, `recovery`, `memory` | compare the systems |
 //! | `round_trips` | compares them on hosts that are far apart |
@@ -36,6 +36,7 @@ mod results;
 mod round_trips;
 mod sections;
 mod setting;
+mod slow_disk;
 mod system;
 mod table;
 mod tools;
@@ -45,7 +46,7 @@ use std::process::ExitCode;
 use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
-use clap::ValueEnum;
+use clap::{Parser, ValueEnum};
 use measure::{Bench, Effort};
 use nodes::Nodes;
 use part::Part;
@@ -58,9 +59,10 @@ use system::{System, Tuning};
 /// The exit status if a program is not installed.
 const MISSING_PROGRAM: u8 = 3;
 
-/// The arguments of `cargo xtask bench`.
-#[derive(clap::Args)]
-pub(crate) struct Arguments {
+/// Measure raftd, and etcd for comparison, under the same load
+#[derive(Parser)]
+#[command(name = "cargo xtask bench", bin_name = "cargo xtask bench")]
+struct Arguments {
     /// Also measure these systems, in alternation with raftd
     #[arg(long, value_delimiter = ',', value_name = "SYSTEM,..")]
     against: Vec<System>,
@@ -100,11 +102,18 @@ impl Arguments {
     }
 }
 
+fn main() -> ExitCode {
+    run(&Arguments::parse()).unwrap_or_else(|error| {
+        eprintln!("error: {error:#}");
+        ExitCode::FAILURE
+    })
+}
+
 /// Measures, and writes the page. A program that is not installed has an exit status of its own.
 ///
 /// # Errors
 /// If a system does not build, start or respond.
-pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
+fn run(arguments: &Arguments) -> Result<ExitCode> {
     let folder = target_directory()?.join("bench");
     let pages = if arguments.quick { folder.clone() } else { workspace_root().join("docs/reference") };
     let kept = pages.join(page::FOLDER);
@@ -178,7 +187,7 @@ fn measure(arguments: &Arguments, folder: &Path, mut keep: impl FnMut(Part, Sect
 
 /// The command line that repeats this run. It builds the programs, as a folder of them exists on one machine only.
 fn command() -> String {
-    let mut words = vec!["cargo xtask".to_owned()];
+    let mut words = vec!["cargo xtask bench".to_owned()];
     let mut arguments = std::env::args().skip(1);
     while let Some(argument) = arguments.next() {
         if argument == "--programs" {
@@ -218,4 +227,10 @@ fn measure_part<'a>(bench: &'a Bench, part: Part, filled: &mut Vec<Nodes<'a>>) -
         Part::Values => bench.curve(&curves::VALUES),
         Part::Followers => bench.curve(&curves::FOLLOWERS),
     }
+}
+
+#[test]
+fn an_invalid_number_is_told_what_is_expected() {
+    let error = Arguments::try_parse_from(["bench", "--rounds", "x"]).err().unwrap();
+    assert!(error.to_string().contains("expected a number from 1 to 20"), "{error}");
 }

@@ -11,12 +11,13 @@ use raftd_local::child::bound_to_us;
 use raftd_local::hosts::{Host, address};
 use raftd_local::patience::within;
 use raftd_local::tools::remove_folder;
-use raftd_local::{Hosts, Peers, Ports, Server, SlowDisk};
+use raftd_local::{Hosts, Peers, Ports, Server};
 use serde_json::Value;
 
-use super::results::Figures;
-use super::system::{Programs, System, Tuning};
-use super::tools::output_of;
+use crate::results::Figures;
+use crate::slow_disk::SlowDisk;
+use crate::system::{Programs, System, Tuning};
+use crate::tools::output_of;
 
 /// A server that was killed while it wrote a snapshot may leave its file for good.
 const SNAPSHOT_PATIENCE: Duration = Duration::from_secs(10);

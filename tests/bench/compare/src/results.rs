@@ -7,9 +7,9 @@ use anyhow::{Context, Result};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::part::Part;
-use super::setting::Setting;
-use super::system::System;
+use crate::part::Part;
+use crate::setting::Setting;
+use crate::system::System;
 
 /// The figures of one measurement, named as the load generator prints them. Those of a nested object have its name in front, as in
 /// `servers.cpu_us_per_op`.

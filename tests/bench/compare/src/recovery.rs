@@ -6,11 +6,11 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
 
-use super::measure::{Bench, NODES};
-use super::nodes::Nodes;
-use super::part::Part;
-use super::results::{Figures, ONLY_STEP, Point};
-use super::system::{System, Tuning};
+use crate::measure::{Bench, NODES};
+use crate::nodes::Nodes;
+use crate::part::Part;
+use crate::results::{Figures, ONLY_STEP, Point};
+use crate::system::{System, Tuning};
 
 /// How long after the first write a leader is killed.
 const BEFORE_KILL: Duration = Duration::from_millis(200);

@@ -4,11 +4,11 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 
-use super::block::Block;
-use super::results::{Results, Section};
-use super::sections::blocks;
-use super::setting::Setting;
-use super::table::number;
+use crate::block::Block;
+use crate::results::{Results, Section};
+use crate::sections::blocks;
+use crate::setting::Setting;
+use crate::table::number;
 
 /// The folder beside the page, with the charts and the results.
 pub(crate) const FOLDER: &str = "benchmarks";
@@ -92,8 +92,8 @@ mod tests {
     use clap::ValueEnum;
 
     use super::*;
-    use crate::bench::part::Part;
-    use crate::bench::results::tests::section;
+    use crate::part::Part;
+    use crate::results::tests::section;
 
     fn page_of(sections: impl IntoIterator<Item = (Part, Section)>) -> String {
         let folder = tempfile::tempdir().unwrap();

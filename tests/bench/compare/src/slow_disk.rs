@@ -27,7 +27,7 @@ static NEXT_NUMBER: AtomicU64 = AtomicU64::new(0);
 
 /// The disk of one server. Drop it after the server has ended.
 #[derive(Debug)]
-pub struct SlowDisk {
+pub(crate) struct SlowDisk {
     mount_point: PathBuf,
     group: PathBuf,
 }
@@ -37,7 +37,7 @@ impl SlowDisk {
     ///
     /// # Errors
     /// If the file system or the control group cannot be created.
-    pub fn new(mount_point: &Path) -> Result<Self> {
+    pub(crate) fn new(mount_point: &Path) -> Result<Self> {
         let image = mount_point.with_extension("ext4");
         fs::create_dir_all(mount_point)?;
         File::create(&image)?.set_len(SIZE_BYTES)?;
@@ -54,7 +54,7 @@ impl SlowDisk {
     }
 
     /// A command that runs `program` with this disk mounted.
-    pub fn command(&self, program: &Path) -> Command {
+    pub(crate) fn command(&self, program: &Path) -> Command {
         let mut command = Command::new("unshare");
         command.args(["--mount", "sh", "-ec", LAUNCH_SCRIPT, "sh"]);
         command.arg(&self.mount_point).arg(&self.group).arg(program);
@@ -65,7 +65,7 @@ impl SlowDisk {
     ///
     /// # Errors
     /// If the server has not started yet, or the control group has no controller for I/O.
-    pub fn set_rate(&self, bytes_per_second: u64) -> Result<()> {
+    pub(crate) fn set_rate(&self, bytes_per_second: u64) -> Result<()> {
         let device =
             fs::read_to_string(self.mount_point.with_extension("device")).context("the disk is not mounted")?;
         let device = device.trim();

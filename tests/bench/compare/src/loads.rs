@@ -3,12 +3,12 @@
 use anyhow::Result;
 use raftd_local::child::bound_to_us;
 
-use super::measure::{Bench, Window};
-use super::nodes::Nodes;
-use super::part::Part;
-use super::results::{Figures, ONLY_STEP, Point};
-use super::system::System;
-use super::tools::output_of;
+use crate::measure::{Bench, Window};
+use crate::nodes::Nodes;
+use crate::part::Part;
+use crate::results::{Figures, ONLY_STEP, Point};
+use crate::system::System;
+use crate::tools::output_of;
 
 /// Requests in flight: a single client, a busy application, and enough to saturate every system.
 pub(crate) const SINGLE: u64 = 1;

@@ -2,8 +2,8 @@
 
 use std::fmt::Write as _;
 
-use super::system::System;
-use super::table::{Bars, number};
+use crate::system::System;
+use crate::table::{Bars, number};
 
 /// The size of a chart, in its own units.
 const WIDTH: f64 = 720.0;

@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 use raftd_local::cargo::Built;
 use serde::{Deserialize, Serialize};
 
-use super::part::Part;
+use crate::part::Part;
 
 /// A system that is measured.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, clap::ValueEnum)]

@@ -7,8 +7,8 @@ use std::process::Command;
 use anyhow::{Context, Result, ensure};
 use raftd_local::cargo::workspace_root;
 
-use super::part::Part;
-use super::system::System;
+use crate::part::Part;
+use crate::system::System;
 
 /// The versions that `tests/redis/bullmq.sh` tests.
 const BULLMQ: [&str; 2] = ["bullmq@6.9.0", "ioredis@6.2.0"];

@@ -1,7 +1,7 @@
 //! The tables of the page. They are narrow: a row for each load, and a column for each system.
 
-use super::results::{ONLY_STEP, Section};
-use super::system::System;
+use crate::results::{ONLY_STEP, Section};
+use crate::system::System;
 
 /// In place of a figure that was not measured.
 const ABSENT: &str = "–";
@@ -123,7 +123,7 @@ pub(crate) fn number(value: f64, digits: usize) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::bench::results::tests::section;
+    use crate::results::tests::section;
 
     fn table_of(points: &[(&str, u64, f64)]) -> String {
         comparison("load", &section("rate", points), &[Row::new("puts", "rate", Unit::WHOLE).at(64)])
