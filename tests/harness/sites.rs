@@ -1,8 +1,8 @@
-//! A cluster whose nodes each have a [host](raftd_local::hosts) of their own, with links that a test can slow down or break.
+//! A cluster whose nodes each have a [host](raftd_hosts) of their own, with links that a test can slow down or break.
 
 use std::path::Path;
 
-use raftd_local::hosts::{Host, Hosts, address};
+use raftd_hosts::{Host, Hosts, address};
 use tempfile::TempDir;
 
 use crate::ctl::Ctl;

@@ -67,6 +67,7 @@ const FULL: &[Step] = &[
 const LONG: &[Step] = &[
     Step::new("docs", Cargo("doc --workspace --no-deps --features raftd/s3")).with("RUSTDOCFLAGS=-Dwarnings"),
     Step::new("lints of the portable forms", Cargo("clippy --no-default-features --features portable -- -D warnings")),
+    Step::new("lints of the portable hosts", Cargo("clippy -p raftd-hosts --features portable -- -D warnings")),
     // In the workspace, the server's crates enable these features for all others.
     Step::new("lints without peer and settings", Cargo("clippy -p raft-net -p raftd-syntax -- -D warnings")),
     Step::new("lints of raft-net with peer", Cargo("clippy -p raft-net --features peer -- -D warnings")),

@@ -6,12 +6,12 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use raftd_hosts::{Host, Hosts, address};
 use raftd_local::certificates::Authority;
 use raftd_local::child::bound_to_us;
-use raftd_local::hosts::{Host, address};
 use raftd_local::patience::within;
 use raftd_local::tools::remove_folder;
-use raftd_local::{Hosts, Peers, Ports, Server};
+use raftd_local::{Peers, Ports, Server};
 use serde_json::Value;
 
 use crate::results::Figures;

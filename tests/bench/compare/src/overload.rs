@@ -1,7 +1,7 @@
 //! Writes at a fixed rate, below and above what a narrow link or a slow disk can carry.
 //!
 //! The capacities are so low that the CPU is mostly idle. So the systems do not take turns here: all clusters of a step run side
-//! by side, each on [hosts](raftd_local::hosts) of its own.
+//! by side, each on [hosts](raftd_hosts) of its own.
 
 use std::io::{BufRead, BufReader};
 use std::process::Stdio;
@@ -9,7 +9,7 @@ use std::thread::{scope, sleep};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
-use raftd_local::hosts::{Host, Hosts, Link};
+use raftd_hosts::{Host, Hosts, Link};
 use raftd_local::usage::peak_resident_bytes;
 
 use crate::measure::{Bench, NODES, Window};

@@ -1,11 +1,11 @@
-//! Counts the round trips of requests and transfers, on [hosts](raftd_local::hosts) whose distance outweighs all other costs.
+//! Counts the round trips of requests and transfers, on [hosts](raftd_hosts) whose distance outweighs all other costs.
 
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
+use raftd_hosts::{Host, Hosts, Link};
 use raftd_local::child::bound_to_us;
-use raftd_local::hosts::{Host, Hosts, Link};
 
 use crate::measure::{Bench, NODES, Window};
 use crate::nodes::Nodes;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use raftd_local::hosts::Link;
+use raftd_hosts::Link;
 use raftd_tests::http::{get, scrape};
 use raftd_tests::patience::until;
 use raftd_tests::programs::output_of;

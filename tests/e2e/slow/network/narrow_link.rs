@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use raftd_local::hosts::Link;
+use raftd_hosts::Link;
 use raftd_tests::Sites;
 use raftd_tests::http::{request, scrape};
 use raftd_tests::noise::noise;

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use raftd_local::hosts::Link;
+use raftd_hosts::Link;
 use raftd_tests::Sites;
 use raftd_tests::http::{get, post, request, scrape};
 use raftd_tests::patience::{eventually, until};

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use raftd_hosts::{Link, address};
 use raftd_local::certificates::Authority;
-use raftd_local::hosts::{Link, address};
 use raftd_tests::sites::{CONTINENT_TIMERS, WORLD_TIMERS, ctl, endpoint};
 use raftd_tests::{Redis, Sites};
 

@@ -1,7 +1,7 @@
 //! Links that fail without an error: the other side has to notice that nothing arrives any more.
 
+use raftd_hosts::Link;
 use raftd_local::Process;
-use raftd_local::hosts::Link;
 use raftd_tests::http::{get, scrape};
 use raftd_tests::patience::{PATIENCE, until};
 use raftd_tests::shorthand::done;

@@ -1,6 +1,6 @@
 //! A client of one protocol at one node, whose calls go into the history.
 
-use raftd_local::hosts::Host;
+use raftd_hosts::Host;
 use raftd_tests::patience::{eventually, until};
 use raftd_tests::sites::endpoint;
 use rand_core::{Rng, SeedableRng};

@@ -8,7 +8,7 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::time::Instant;
 
-use raftd_local::hosts::Host;
+use raftd_hosts::Host;
 
 /// No value is written twice, so each names its write.
 pub(super) type Value = u64;

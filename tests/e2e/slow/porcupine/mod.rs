@@ -15,7 +15,7 @@ use std::mem::discriminant;
 use std::sync::Arc;
 
 use porcupine_rs::CheckResult;
-use raftd_local::hosts::{Host, Link};
+use raftd_hosts::{Host, Link};
 use raftd_tests::Sites;
 use raftd_tests::http::scrape;
 use raftd_tests::patience::{eventually, until};

@@ -7,8 +7,6 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, anyhow, ensure};
 
-use crate::platform;
-
 /// The root of the workspace.
 ///
 /// # Panics
@@ -113,14 +111,21 @@ pub fn optimised_build(names: &[&str]) -> Command {
 /// # Panics
 /// Never: the output of the command is piped.
 pub fn build(command: &mut Command) -> Result<Built> {
-    platform::compile_with_huge_pages(command);
+    // Huge pages save about 4% of a first build. The allocator of rustc, jemalloc, asks for them only with this setting.
+    let has_huge_pages = cfg!(target_os = "linux") && !crate::IS_PORTABLE;
+    if has_huge_pages && std::env::var_os("MALLOC_CONF").is_none() {
+        command.env("MALLOC_CONF", "thp:always");
+    }
+
     command.arg("--message-format=json-render-diagnostics").stdout(Stdio::piped());
     let mut build = command.spawn().context("cannot run cargo")?;
     let messages = BufReader::new(build.stdout.take().expect("standard output is piped"));
+
     let mut executables = Vec::new();
     for line in messages.lines() {
         executables.extend(executable_in(&line.context("cannot read the messages of cargo")?));
     }
+
     let status = build.wait().context("cannot wait for cargo")?;
     ensure!(status.success(), "the build failed ({status}); nothing was started");
     Ok(Built(executables))

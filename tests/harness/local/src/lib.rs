@@ -7,11 +7,9 @@
 pub mod cargo;
 pub mod certificates;
 pub mod child;
-pub mod hosts;
 pub mod log;
 pub mod numbers;
 pub mod patience;
-mod platform;
 pub mod ports;
 pub mod process;
 mod server;
@@ -22,7 +20,6 @@ pub mod tools;
 pub mod usage;
 pub mod wait;
 
-pub use hosts::Hosts;
 pub use ports::Ports;
 pub use process::Process;
 pub use server::Server;

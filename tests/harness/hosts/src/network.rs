@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Instant;
 
-use super::firewall::{Connection, Firewall};
-use super::link::{Direction, Link};
-use super::packet::Packet;
+use crate::firewall::{Connection, Firewall};
+use crate::link::{Direction, Link};
+use crate::packet::Packet;
 
 /// The number of a host.
 pub type Host = u8;

@@ -7,18 +7,10 @@ mod system {
     use std::fs::File;
     use std::io;
     use std::os::fd::{AsFd as _, BorrowedFd, OwnedFd};
-    use std::process::Command;
 
     use rustix::thread::{LinkNameSpaceType, UnshareFlags, move_into_link_name_space};
     use tappers::Interface;
     use tappers::linux::Tun;
-
-    /// Huge pages save about 4% of a first build. The allocator of rustc, jemalloc, asks for them only with this setting.
-    pub(crate) fn compile_with_huge_pages(build: &mut Command) {
-        if std::env::var_os("MALLOC_CONF").is_none() {
-            build.env("MALLOC_CONF", "thp:always");
-        }
-    }
 
     /// Moves this thread into a new network namespace.
     #[expect(deprecated, reason = "it is unsound only for the table of file descriptors, which stays shared")]
@@ -48,10 +40,6 @@ mod system {
 mod system {
     use std::io;
     use std::os::fd::{BorrowedFd, OwnedFd};
-    use std::process::Command;
-
-    /// Only Linux has transparent huge pages.
-    pub(crate) fn compile_with_huge_pages(_build: &mut Command) {}
 
     pub(crate) fn enter_new_namespace() -> io::Result<()> {
         Err(no_namespaces())

@@ -5,8 +5,9 @@ use std::os::fd::{AsFd, OwnedFd};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
-use super::network::{Host, Network};
-use crate::wait::wait_readable;
+use raftd_local::wait::wait_readable;
+
+use crate::network::{Host, Network};
 
 /// The MTU of a device.
 const MAX_PACKET_BYTES: usize = 1_500;

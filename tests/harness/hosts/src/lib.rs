@@ -5,7 +5,7 @@
 //!
 //! ```no_run
 //! use std::time::Duration;
-//! use raftd_local::hosts::{Hosts, Link, address};
+//! use raftd_hosts::{Hosts, Link, address};
 //!
 //! let hosts = Hosts::new(2)?;
 //! hosts.set_links(&[0], &[1], Link::with_round_trip(Duration::from_millis(120)));
@@ -26,6 +26,7 @@ mod firewall;
 mod link;
 mod network;
 mod packet;
+mod platform;
 mod relay;
 #[cfg(test)]
 mod tests;
@@ -36,9 +37,9 @@ use std::process::Command;
 use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
+use raftd_local::skips::{NETWORK_NAMESPACES, has_or_skips, skip};
 
 use crate::platform::{create_device, current_namespace, enter_namespace, enter_new_namespace};
-use crate::skips::{NETWORK_NAMESPACES, has_or_skips, skip};
 pub use firewall::Connection;
 pub use link::Link;
 pub use network::{Host, address};
