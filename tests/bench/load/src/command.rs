@@ -116,12 +116,6 @@ pub fn main() -> Result<()> {
     Ok(())
 }
 
-/// Runs a command line of the load generator in this process, and returns what it would print.
-pub async fn load(endpoints: &[String], line: &str) -> Result<Value> {
-    let line = format!("raftd-load --endpoints {} {line}", endpoints.join(","));
-    run(Arguments::try_parse_from(line.split_whitespace())?).await
-}
-
 async fn run(Arguments { what, protocol, endpoints, servers }: Arguments) -> Result<Value> {
     match protocol {
         Protocol::Native => execute::<Raftd>(what, &endpoints, &servers).await,

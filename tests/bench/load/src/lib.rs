@@ -11,7 +11,6 @@
 //! | `usage` | reads the CPU time, disk writes and memory of the servers |
 //! | `snapshots` | counts a server's snapshots, so that a window can span whole cycles |
 //! | `moments` | measures single events: a failover, a restart, a backup |
-//! | [`writers`] | measures how long a change of leader stalls writes |
 //! | [`floor`] | measures the lower bound of a replicated durable write on this machine |
 //! | `training` | runs clusters under a mixed load, for the profile that guides the packaged build |
 //! | `raftd`, `etcd`, `redis`, `http` | implement [`Target`] for each protocol |
@@ -29,7 +28,6 @@ mod redis;
 mod snapshots;
 mod training;
 mod usage;
-pub mod writers;
 
 use std::future::Future;
 use std::time::Duration;
@@ -37,10 +35,9 @@ use std::time::Duration;
 use anyhow::{Result, bail};
 use bytes::Bytes;
 
-pub use command::{load, main};
+pub use command::main;
 pub use raftd::Raftd;
 pub use training::Training;
-pub use writers::Writers;
 
 /// How long [`Target::put_with_deadline`] waits.
 pub const DEADLINE: Duration = Duration::from_secs(5);

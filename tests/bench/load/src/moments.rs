@@ -10,7 +10,7 @@ use serde::Serialize;
 use tokio::time::{sleep, timeout};
 
 use crate::usage::{Server, Spent, Usage};
-use crate::{Read, Target, Writers};
+use crate::{Read, Target};
 
 /// The timeout of one attempt.
 const ATTEMPT_LIMIT: Duration = Duration::from_secs(2);
@@ -50,11 +50,20 @@ fn marker() -> Bytes {
 
 /// Writes one request after the other, and measures the longest write, such as one during a failover. Prints `writing` when it starts.
 pub(crate) async fn longest_gap<T: Target>(endpoints: &[String], lasts: Duration) -> Result<Gap> {
-    let writers = Writers::start::<T>(endpoints, 1).await?;
+    let target = T::connect(endpoints).await?;
+    let write = || target.put_with_retries("writer/0000".into(), vec![b'v'; 128].into());
+    write().await?;
     writeln!(std::io::stdout(), "writing").context("cannot write to standard output")?;
-    writers.begin_window();
-    sleep(lasts).await;
-    let (writes, longest) = writers.finish().await?;
+
+    let end = Instant::now() + lasts;
+    let mut writes = 0;
+    let mut longest = Duration::ZERO;
+    while Instant::now() < end {
+        let begun = Instant::now();
+        write().await?;
+        longest = longest.max(begun.elapsed());
+        writes += 1;
+    }
     Ok(Gap { writes, longest_gap_ms: milliseconds(longest) })
 }
 
