@@ -12,8 +12,8 @@ use anyhow::{Context, Result, ensure};
 use bytes::Bytes;
 use clap::Parser;
 use kv_client::{Client, Consistency, ErrorKind, Get, Keys};
-use raftd_tests::Cluster;
 use raftd_tests::etcd::connect;
+use raftd_tests::{Cluster, bench};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
@@ -32,9 +32,6 @@ struct Plan {
     /// A writable cgroup with the memory controller: each node gets a limited group in it instead of --memory
     #[arg(long, value_name = "FOLDER")]
     cgroup: Option<PathBuf>,
-    /// Set by `cargo bench`. `cargo test --benches` only checks that a bench starts.
-    #[arg(long, hide = true)]
-    bench: bool,
 }
 
 #[derive(Debug, Default)]
@@ -47,15 +44,14 @@ struct Counts {
 }
 
 fn main() -> Result<()> {
-    let plan = Plan::parse();
-    if !plan.bench {
-        return Ok(());
-    }
+    let plan: Plan = bench::arguments("--seconds 1 --memory-mib 256");
     let mut cluster = start(&plan)?;
-    let (runtime, counts) =
-        (tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?, Arc::default());
+    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
+    let counts = Arc::default();
     let mut load = runtime.block_on(async { begin_load(&cluster.endpoints(), &counts) })?;
-    let (end, mut peak_bytes) = (Instant::now() + Duration::from_secs(plan.seconds), 0);
+
+    let end = Instant::now() + Duration::from_secs(plan.seconds);
+    let mut peak_bytes = 0;
     let mut observe = |cluster: &mut Cluster| {
         for id in cluster.ids() {
             ensure!(cluster.node(id).is_running(), "node {id} has ended");
@@ -64,6 +60,7 @@ fn main() -> Result<()> {
         Ok(())
     };
     let run_load_for = |seconds| runtime.block_on(async { sleep(Duration::from_secs(seconds)).await });
+
     // After a short absence the follower is served from the log, and after a long one it gets a snapshot.
     for absence_s in [1, 15].into_iter().cycle().take_while(|_| Instant::now() < end) {
         run_load_for(15);
@@ -73,11 +70,13 @@ fn main() -> Result<()> {
         run_load_for(absence_s);
         cluster.node(follower).start();
     }
+
     ensure!(load.try_join_next().is_none(), "a client has panicked");
     runtime.block_on(load.shutdown());
     runtime.block_on(check_kept(&cluster.endpoints(), counts.kept.load(Ordering::Relaxed)))?;
     cluster.common_hash();
     observe(&mut cluster)?;
+
     println!("{counts:?}; the largest node had {} of {} MiB at its peak", peak_bytes >> 20, plan.memory_mib);
     ensure!(peak_bytes <= plan.memory_mib << 20, "a node has exceeded its memory");
     ensure!(counts.refused_writes.load(Ordering::Relaxed) > 0, "the store was never full");
@@ -105,6 +104,7 @@ fn start(plan: &Plan) -> Result<Cluster> {
 fn begin_load(endpoints: &[String], counts: &Arc<Counts>) -> Result<JoinSet<()>> {
     let mut load = JoinSet::new();
     let client = |first: usize| Client::builder(endpoints.iter().cycle().skip(first).take(endpoints.len())).build();
+
     for (kind, (value_bytes, writers)) in WRITERS.into_iter().enumerate() {
         let (client, value) = (client(kind)?, Bytes::from(vec![b'v'; value_bytes]));
         for writer in 0..writers {
@@ -116,10 +116,12 @@ fn begin_load(endpoints: &[String], counts: &Arc<Counts>) -> Result<JoinSet<()>>
             ));
         }
     }
+
     for (reader, address) in endpoints.iter().cycle().take(READERS).enumerate() {
         load.spawn(read_all(client(reader)?, address.clone(), Arc::clone(counts)));
     }
     load.spawn(keep(client(0)?, Arc::clone(counts)));
+
     let client = client(1)?;
     load.spawn(async move {
         for part in (0..4).cycle() {

@@ -13,8 +13,8 @@ use bytes::Bytes;
 use clap::{Parser, ValueEnum};
 use kv_client::{Client, ClientConfig, Credentials, Options, Password, Tls};
 use raftd_local::certificates;
-use raftd_tests::Cluster;
 use raftd_tests::http::scrape;
+use raftd_tests::{Cluster, bench};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
 use tokio::runtime::{Builder, Runtime};
@@ -49,9 +49,6 @@ struct Plan {
     /// Writes in flight
     #[arg(long, default_value_t = 256)]
     in_flight: usize,
-    /// Set by `cargo bench`. `cargo test --benches` only checks that a bench starts.
-    #[arg(long, hide = true)]
-    bench: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -84,8 +81,9 @@ struct Round {
 }
 
 fn main() -> Result<()> {
-    let plan = Plan::parse();
-    for &part in plan.parts.iter().filter(|_| plan.bench) {
+    let plan: Plan = bench::arguments("--pairs 1 --rounds 1 --in-flight 16");
+
+    for &part in &plan.parts {
         let mut sides = [Vec::new(), Vec::new()];
         for pair in 0..plan.pairs {
             // Each side is as often the first to start, and the first in a round, as the other.
@@ -111,6 +109,7 @@ fn report(part: Part, sides: &[Vec<Round>; 2]) {
         Part::Flood => ("an HTTP flood at a non-member, and at the leader", 0.95),
     };
     println!("{title} (goal for writes: {goal})");
+
     let compare = |name: &str, decimals: usize, of: fn(&Round) -> f64| {
         let [left, right] = sides.each_ref().map(|rounds| quartiles(rounds.iter().map(of), decimals));
         let ratios = sides[0].iter().zip(&sides[1]).map(|(control, measured)| of(measured) / of(control));
@@ -121,6 +120,7 @@ fn report(part: Part, sides: &[Vec<Round>; 2]) {
     if part == Part::Flood {
         compare("HTTP requests/s", 0, |round| round.http_per_s);
     }
+
     let total = |name: &str, of: fn(&Round) -> f64| {
         let [left, right] = sides.each_ref().map(|rounds| rounds.iter().map(of).sum::<f64>());
         println!("    {name:<24}{left:<30}{right}");
@@ -144,6 +144,7 @@ fn prepare(part: Part, is_on: bool) -> Result<Setup> {
     let connect = |_| Client::with_options(ClientConfig::new(cluster.endpoints()), options.clone());
     let runtime = runtime()?;
     let clients = (0..CONNECTIONS).map(connect).collect::<Result<Vec<_>, _>>()?;
+
     // The warm-up includes finding the leader, handshakes and password hashes.
     for client in clients.iter().flat_map(|client| [client, client]) {
         runtime.block_on(client.set("bench/first", VALUE))?;
@@ -158,6 +159,7 @@ fn measure(plan: &Plan, part: Part, setup: &Setup) -> Result<Round> {
     } else {
         plan.window_ms
     });
+
     let (requests, pause) = if let Some(non_member) = non_member {
         let target = if *is_on { cluster.address(cluster.leader()) } else { non_member.address(1) };
         (FLOOD_PATHS.repeat(FLOOD_CONNECTIONS).into_iter().map(|path| (target.clone(), path)).collect(), None)
@@ -166,9 +168,12 @@ fn measure(plan: &Plan, part: Part, setup: &Setup) -> Result<Round> {
     } else {
         (Vec::new(), None)
     };
+
     let servers = (1..=NODES).map(|id| cluster.address(NODES + id)).chain(non_member.iter().map(|it| it.address(1)));
     let scrape_all = || servers.clone().map(|address| scrape(&address)).collect::<Vec<_>>();
-    let (before, began) = (scrape_all(), Instant::now());
+    let before = scrape_all();
+
+    let began = Instant::now();
     let viewed = (part == Part::Viewer && *is_on).then(|| cluster.endpoints());
     let http = std::thread::spawn(move || match viewed {
         Some(nodes) => view(nodes, began + window),
@@ -177,6 +182,7 @@ fn measure(plan: &Plan, part: Part, setup: &Setup) -> Result<Round> {
     let writes = runtime.block_on(write(clients, plan.in_flight, began + window))? as f64;
     let seconds = began.elapsed().as_secs_f64();
     let responses = http.join().ok().context("the HTTP client panicked")?? as f64;
+
     let after = scrape_all();
     let increase = |name: &'static str| {
         let each = before.iter().zip(&after).map(|(before, after)| Some(after.get(name)? - before.get(name)?));
@@ -205,12 +211,14 @@ fn start(feature: Option<Part>) -> Result<(Cluster, Options)> {
         let [ca, certificate, key] = ["ca.pem", "root.pem", "root-key.pem"].map(|name| cluster.folder().join(name));
         options.tls = Some(Tls::from_files(&ca, Some((&certificate, &key)))?);
     }
+
     for id in cluster.ids() {
         let (listen, http) = (cluster.address(id), cluster.address(NODES + id));
         let flags = shared.iter().map(String::as_str).chain(["--listen", &listen, "--http-listen", &http]);
         cluster.node(id).set_flags(&flags.collect::<Vec<_>>());
     }
     cluster.start_all();
+
     if feature == Some(Part::Users) {
         options.credentials = Some(enable_users(&cluster)?);
     }

@@ -6,6 +6,7 @@
 //! A test that fails prints the logs of its servers and keeps their folder.
 
 pub mod archive;
+pub mod bench;
 pub mod cluster;
 pub mod counter;
 pub mod ctl;

@@ -24,9 +24,9 @@ use tempfile::TempDir;
 use tokio::task::JoinSet;
 
 const TIMEOUT: Duration = Duration::from_secs(600);
-const ROUNDS: usize = 7;
+const ROUNDS: u64 = 7;
 const KEYS: u64 = 10_000;
-const RUN: Duration = Duration::from_secs(2);
+const RUN_MS: u64 = 2_000;
 /// Both databases of the restart get this much, so that their logs are alike. The small one overwrites its values.
 const WRITTEN_BYTES: u64 = 1 << 30;
 const VALUE_BYTES: u64 = 16_000;
@@ -74,6 +74,11 @@ impl SmallMachine for Map {
     }
 }
 
+/// All of a quantity under `cargo bench`, and a hundredth under `cargo test`, which only checks that the benchmark works.
+fn share(all: u64) -> u64 {
+    if std::env::args().any(|argument| argument == "--bench") { all } else { all.div_ceil(100) }
+}
+
 /// On the disk of the build: the system's temporary directory may be in memory.
 fn directory() -> TempDir {
     TempDir::new_in(env!("CARGO_TARGET_TMPDIR")).unwrap()
@@ -97,12 +102,13 @@ async fn rate<M: StateMachine, F: Future<Output = bool> + Send + 'static>(
         (1..).zip(sockets).map(|(id, socket)| Node::start_on(socket, config(id), new_machine()).unwrap()).collect();
     let leader = nodes[nodes[0].handle().wait_for_leader().await.unwrap().as_u64() as usize - 1].handle();
 
+    let run = Duration::from_millis(share(RUN_MS));
     let began = Instant::now();
     let caller = |first: u64| {
         let leader = leader.clone();
         async move {
             let mut done = 0;
-            while began.elapsed() < RUN {
+            while began.elapsed() < run {
                 done += u64::from(send(leader.clone(), Command::numbered(first + done * callers)).await);
             }
             done
@@ -123,7 +129,7 @@ async fn compare_typed_with_raw() {
     let send_typed = |handle: Handle<Typed<Map>>, command| async move { handle.call(command, TIMEOUT).await.is_ok() };
     for callers in [1_024, 64, 1] {
         let (mut raw, mut typed) = (Vec::new(), Vec::new());
-        for _ in 0..ROUNDS {
+        for _ in 0..share(ROUNDS) {
             raw.push(rate(Small::default, callers, send_raw).await);
             typed.push(rate(Typed::default, callers, send_typed).await);
         }
@@ -170,17 +176,19 @@ fn start_and_kill(directory: &TempDir, state_bytes: u64, written_bytes: u64) -> 
 }
 
 fn compare_restarts() {
-    let databases = [10 << 20, 1 << 30].map(|state_bytes| (directory(), state_bytes));
+    let databases = [10 << 20, 1 << 30].map(|state_bytes| (directory(), share(state_bytes)));
     let mut seconds = [Vec::new(), Vec::new()];
     for (directory, state_bytes) in &databases {
-        start_and_kill(directory, *state_bytes, WRITTEN_BYTES);
+        start_and_kill(directory, *state_bytes, share(WRITTEN_BYTES));
     }
+
     // The rounds kill it at different distances from a checkpoint.
-    for _ in 0..ROUNDS {
+    for _ in 0..share(ROUNDS) {
         for ((directory, state_bytes), seconds) in databases.iter().zip(&mut seconds) {
-            seconds.push(start_and_kill(directory, *state_bytes, 9 << 20));
+            seconds.push(start_and_kill(directory, *state_bytes, share(9 << 20)));
         }
     }
+
     let ratio = median(seconds[1].iter().zip(&seconds[0]).map(|(large, small)| large / small).collect());
     let sizes = databases.map(|(directory, _)| directory.path().join("state.redb").metadata().unwrap().len() >> 20);
     let [small, large] = seconds.map(median);
@@ -195,6 +203,7 @@ async fn main() {
     if let [_, directory, state_bytes, written_bytes] = &arguments[..] {
         return run_node(Path::new(directory), state_bytes.parse().unwrap(), written_bytes.parse().unwrap()).await;
     }
+
     let is_wanted = |part: &str| arguments.is_empty() || arguments[0] == part;
     if is_wanted("typed") {
         compare_typed_with_raw().await;

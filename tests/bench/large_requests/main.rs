@@ -31,6 +31,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use clap::{Parser, ValueEnum, value_parser};
+use raftd_tests::bench;
 use tokio::runtime::Builder;
 
 use crate::deletion::Request;
@@ -56,9 +57,6 @@ struct Plan {
     /// Time after which a measurement fails, including the loading of its data, in seconds
     #[arg(long, default_value_t = 600)]
     timeout_s: u64,
-    /// Set by `cargo bench`. `cargo test --benches` only checks that a bench starts.
-    #[arg(long, hide = true)]
-    bench: bool,
 }
 
 #[derive(Clone, Copy, ValueEnum)]
@@ -76,9 +74,10 @@ enum Part {
 }
 
 fn main() -> ExitCode {
-    let plan = Plan::parse();
+    let plan: Plan = bench::arguments("--keys 10000 --read-mib 4 --rounds 1");
     let mut runner = Runner { timeout: Duration::from_secs(plan.timeout_s), has_failed: false };
-    for part in plan.parts.iter().filter(|_| plan.bench) {
+
+    for part in &plan.parts {
         match part {
             Part::Delete => runner.run(deletion::measure(Request::DeleteRange, plan.keys)),
             Part::Revoke => runner.run(deletion::measure(Request::LeaseRevoke, plan.keys)),
@@ -94,6 +93,7 @@ fn main() -> ExitCode {
             Part::Paging => runner.run(paging::measure(plan.keys)),
         }
     }
+
     if runner.has_failed { ExitCode::FAILURE } else { ExitCode::SUCCESS }
 }
 

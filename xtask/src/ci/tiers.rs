@@ -106,6 +106,7 @@ const LONG: &[Step] = &[
     Step::new("installation from git", Script("tests/deploy/install.sh")),
     Step::new("containers", Script("tests/deploy/containers.sh")).needing("podman"),
     Step::new("benchmark", Xtask("bench --quick --only put,failover")),
+    Step::new("other benchmarks", Cargo("test --workspace --bench * --no-fail-fast")),
 ];
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use raft_node::{App, Committed, Handle, Node, NodeConfig, Typed};
 use serde::{Deserialize, Serialize};
 
-use super::{TIMEOUT, directory, median};
+use super::{TIMEOUT, directory, median, share};
 
 const SIZES: [u64; 3] = [23_000, 230_000, 2_300_000];
 const ROUNDS: usize = 3;
@@ -45,7 +45,7 @@ fn shop(orders: u64) -> Typed<Shop> {
 pub(crate) async fn measure() {
     // The peak of a process only rises, so single nodes come first, and the small ones before the large.
     for nodes in [1, 3] {
-        for orders in SIZES {
+        for orders in SIZES.into_iter().take(share(SIZES.len() as u64) as usize) {
             measure_cluster(nodes, orders).await;
         }
     }
