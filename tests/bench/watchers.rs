@@ -8,8 +8,9 @@ use kv_store::api::WatchTarget;
 use raftd_tests::Cluster;
 use tokio::task::JoinSet;
 
-/// The number of watches in each measurement, and of the clients that they share.
-const MEASUREMENTS: [(u64, u64); 2] = [(10_000, 1), (500, 500)];
+/// The number of watches in each measurement, and of the clients that they share. The first one warms up: it also grows the buffers
+/// for a burst of requests.
+const MEASUREMENTS: [(u64, u64); 3] = [(10_000, 1), (10_000, 1), (500, 500)];
 
 fn main() -> Result<()> {
     let mut cluster = Cluster::start(3);
