@@ -118,8 +118,10 @@ fn run(arguments: &Arguments) -> Result<ExitCode> {
     let pages = if arguments.quick { folder.clone() } else { workspace_root().join("docs/reference") };
     let kept = pages.join(page::FOLDER);
     std::fs::create_dir_all(&kept).with_context(|| format!("cannot create {}", kept.display()))?;
+
     let file = kept.join("results.json");
     let mut results = Results::read(&file)?;
+
     if arguments.render {
         page::write(&results, &pages)?;
     } else {
@@ -134,6 +136,7 @@ fn run(arguments: &Arguments) -> Result<ExitCode> {
             page::write(&results, &pages)
         })?;
     }
+
     if !arguments.quick {
         readme::write(&results, &workspace_root().join("README.md"))?;
     }
@@ -148,6 +151,7 @@ fn measure(arguments: &Arguments, folder: &Path, mut keep: impl FnMut(Part, Sect
     if parts.contains(&Part::Redis) {
         tools::install_bullmq(&bullmq)?;
     }
+
     let directory = match &arguments.programs {
         Some(directory) => directory.clone(),
         None if arguments.quick => build_programs(&PROGRAMS, Profile::Release)?.find("raftd")?.with_file_name(""),
@@ -156,12 +160,14 @@ fn measure(arguments: &Arguments, folder: &Path, mut keep: impl FnMut(Part, Sect
     let built = Built::in_directory(&directory, &PROGRAMS)?;
     let given_loader = arguments.programs.as_ref().and_then(|given| Built::in_directory(given, &[LOADER]).ok());
     let loader = given_loader.map_or_else(|| build_programs(&[LOADER], Profile::Release), Ok)?.find(LOADER)?;
+
     // raftd goes last, because it takes a snapshot some seconds after it was filled, which would disturb the next system.
     let systems = arguments.against.iter().copied().chain([System::Raftd]);
     let programs = systems.map(|system| system.programs(&built, &loader)).collect::<Result<Vec<_>>>()?;
     let setting = Setting::of_this_run(&programs, command(), shipped::method_of(&directory))?;
     let effort = if arguments.quick { Effort::QUICK } else { Effort::full(arguments.rounds) };
     let bench = Bench { programs, folder: folder.join("data"), bullmq, effort };
+
     // An interrupted run leaves its data.
     raftd_local::tools::remove_folder(&bench.folder)?;
     std::fs::create_dir_all(&bench.folder)?;
@@ -181,6 +187,7 @@ fn measure(arguments: &Arguments, folder: &Path, mut keep: impl FnMut(Part, Sect
         }
         eprintln!("  took {} s", begun.elapsed().as_secs());
     }
+
     ensure!(failed.is_empty(), "some parts have failed; repeat them with --only {}", failed.join(","));
     Ok(())
 }

@@ -37,11 +37,14 @@ impl Setting {
             .and_then(|text| text.split_whitespace().next()?.parse().ok())
             .unwrap_or(0);
         let cores = std::thread::available_parallelism()?;
+
         let folder = target_directory()?;
         let folder = folder.to_string_lossy();
+
         let changed =
             !output_of("git", &["status", "--porcelain", "--", "crates", "tests/bench", "tests/harness"]).is_empty();
         let commit = output_of("git", &["rev-parse", "--short", "HEAD"]);
+
         Ok(Self {
             machine: format!("{cores} cores of {processor}, {} GiB", memory_kib.div_ceil(1 << 20)),
             kernel: output_of("uname", &["-sr"]),

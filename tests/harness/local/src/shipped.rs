@@ -36,6 +36,7 @@ pub fn build_shipped() -> Result<PathBuf> {
             (compiler.build(&[])?, "link-time optimisation and no profile")
         }
     };
+
     remove_folder(&directory)?;
     fs::create_dir_all(&directory).with_context(|| format!("cannot create {}", directory.display()))?;
     for name in PROGRAMS {
