@@ -48,14 +48,14 @@ mod handshake;
 mod in_process;
 #[cfg(unix)]
 mod names;
+#[cfg(unix)]
+mod pause_detector;
 #[cfg(feature = "peer")]
 pub mod peer;
 #[cfg(unix)]
 mod platform;
 #[cfg(unix)]
 mod progress;
-#[cfg(unix)]
-mod pulse;
 #[cfg(unix)]
 mod resolver;
 #[cfg(unix)]
@@ -82,11 +82,11 @@ pub use handshake::{Connection, StreamConnection, accept, accept_announcing};
 pub use in_process::InProcess;
 #[cfg(unix)]
 pub use names::Lookup;
-#[cfg(unix)]
-pub use progress::{acknowledged_bytes, unacknowledged_for, write_out};
 #[doc(hidden)]
 #[cfg(unix)]
-pub use pulse::Pulse;
+pub use pause_detector::PauseDetector;
+#[cfg(unix)]
+pub use progress::{acknowledged_bytes, unacknowledged_for, write_out};
 #[cfg(unix)]
 pub use resolver::{resolve, start_resolver};
 #[cfg(unix)]

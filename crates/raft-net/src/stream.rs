@@ -14,7 +14,7 @@ use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, ReadBuf, ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
 
-use crate::pulse::{Pauses, Pulse};
+use crate::pause_detector::{PauseDetector, Pauses};
 use crate::{platform, progress, socket};
 
 /// Encrypts the connections that a [`Dialer`](crate::Dialer) opens. The crate `raft-tls` implements it.
@@ -67,13 +67,13 @@ impl Stream {
     }
 
     /// The same for a server. If the process is paused and the other side closes the connection meanwhile, its input is dropped, and
-    /// reading fails. That does not apply to a [sole server](Pulse::set_sole_server).
+    /// reading fails. That does not apply to a [sole server](PauseDetector::set_sole_server).
     ///
     /// # Errors
     /// If the connection is closed.
     #[doc(hidden)]
-    pub fn accepted(tcp: TcpStream, pulse: Arc<Pulse>) -> io::Result<Self> {
-        Self::over(tcp, Some(Pauses::new(pulse)))
+    pub fn accepted(tcp: TcpStream, pause_detector: Arc<PauseDetector>) -> io::Result<Self> {
+        Self::over(tcp, Some(Pauses::new(pause_detector)))
     }
 
     fn over(tcp: TcpStream, pauses: Option<Pauses>) -> io::Result<Self> {

@@ -15,7 +15,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raft_core::{Instant, LogIndex};
-use raft_net::Pulse;
+use raft_net::PauseDetector;
 use raft_storage::FsDisk;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -63,7 +63,7 @@ pub(super) struct EventLoop<M: StateMachine, S: Service<M>> {
     pub(super) logger: Logger,
     pub(super) collector: MetricsCollector,
     pub(super) limits: IoLimits,
-    pub(super) pulse: Arc<Pulse>,
+    pub(super) pause_detector: Arc<PauseDetector>,
     /// The leader, for the handles that wait for one.
     pub(super) leader: KnownLeader,
     pub(super) applied: watch::Sender<LogIndex>,
@@ -151,7 +151,8 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
         publish(&self.leader.0, self.server.replica().leadership());
         publish(&self.applied, self.server.replica().applied_index());
         publish(&self.awaited_level, self.server.replica().awaited_level());
-        self.pulse.set_sole_server(self.server.replica().configuration().is_some_and(|members| members.len() == 1));
+        self.pause_detector
+            .set_sole_server(self.server.replica().configuration().is_some_and(|members| members.len() == 1));
         if !self.server.replica().has_halted_upgrade() {
             self.events.forget_halt();
         }

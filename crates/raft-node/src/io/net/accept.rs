@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, OnceLock, mpsc};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use raft_net::{AcceptLimits, Encrypting, Encryption, HandshakeRefusal, Pulse, Stream};
+use raft_net::{AcceptLimits, Encrypting, Encryption, HandshakeRefusal, PauseDetector, Stream};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime;
 use tokio::time::{Instant, timeout_at};
@@ -68,7 +68,7 @@ struct Shared {
     /// How many connections may be in their handshake at each of two addresses.
     max_handshakes: usize,
     permits: Arc<HandshakePermits>,
-    pulse: Arc<Pulse>,
+    pause_detector: Arc<PauseDetector>,
     /// Empty while the node recovers.
     entry: OnceLock<LoopEntry>,
 }
@@ -94,8 +94,9 @@ impl Acceptor {
         let thread = std::thread::Builder::new().name("raft-accept".to_owned()).spawn(body)?;
         let runtime = has_started.recv().map_err(io::Error::other)??;
         let limits = ConnectionLimits::of_this_process(config.limits.max_clients);
-        let of_pulse = logger.clone();
-        let pulse = Pulse::start(&runtime, move || of_pulse.warn(Subject::Node, DROPPED_INPUT.to_owned()));
+        let of_pauses = logger.clone();
+        let pause_detector =
+            PauseDetector::start(&runtime, move || of_pauses.warn(Subject::Node, DROPPED_INPUT.to_owned()));
         let shared = Shared {
             router,
             logger,
@@ -103,7 +104,7 @@ impl Acceptor {
             handshake_timeout: config.limits.handshake_timeout,
             max_handshakes: limits.handshakes,
             permits: Arc::default(),
-            pulse,
+            pause_detector,
             entry: OnceLock::new(),
         };
         let ports = Ports { closing, closed: Arc::new(Mutex::new(has_closed)) };
@@ -126,8 +127,8 @@ impl Acceptor {
         self.shared.entry.get_or_init(|| entry);
     }
 
-    pub(crate) fn pulse(&self) -> Arc<Pulse> {
-        Arc::clone(&self.shared.pulse)
+    pub(crate) fn pause_detector(&self) -> Arc<PauseDetector> {
+        Arc::clone(&self.shared.pause_detector)
     }
 
     pub(crate) fn slots(&self) -> &ClientSlots {
@@ -200,7 +201,7 @@ async fn route(tcp: TcpStream, from: SocketAddr, serves: Serves, shared: Arc<Sha
 
     // A socket that was registered before this task ran could be ready already, and pass earlier connections that wait.
     let Ok(tcp) = tcp.into_std().and_then(TcpStream::from_std) else { return };
-    let Ok(stream) = Stream::accepted(tcp, Arc::clone(&shared.pulse)) else { return };
+    let Ok(stream) = Stream::accepted(tcp, Arc::clone(&shared.pause_detector)) else { return };
 
     let routing = async {
         let routed = match &shared.router {

@@ -202,7 +202,7 @@ fn connect<M: StateMachine, S: Service<M>>(
         logger,
         collector: MetricsCollector::new(config.heartbeat_interval),
         limits: acceptor.limits(config),
-        pulse: acceptor.pulse(),
+        pause_detector: acceptor.pause_detector(),
         leader: KnownLeader(leader),
         applied,
         awaited_level,

@@ -15,7 +15,7 @@ const HEAD_START_MS: u64 = 100;
 
 /// When a process has last run, and when it has last woken from a pause.
 #[derive(Debug)]
-pub struct Pulse {
+pub struct PauseDetector {
     start: Instant,
     last_beat_ms: AtomicU64,
     /// Zero before the first pause.
@@ -25,13 +25,13 @@ pub struct Pulse {
     has_dropped: AtomicBool,
 }
 
-impl Pulse {
+impl PauseDetector {
     /// Returns one that beats for as long as `runtime` lasts. It calls `report` when input was dropped.
     #[must_use]
     pub fn start(runtime: &tokio::runtime::Handle, report: impl Fn() + Send + 'static) -> Arc<Self> {
-        let pulse = Arc::new(Self::since(Instant::now()));
+        let pause_detector = Arc::new(Self::since(Instant::now()));
 
-        let beating = Arc::clone(&pulse);
+        let beating = Arc::clone(&pause_detector);
         runtime.spawn(async move {
             loop {
                 tokio::time::sleep(Duration::from_millis(BEAT_INTERVAL_MS)).await;
@@ -41,7 +41,7 @@ impl Pulse {
                 }
             }
         });
-        pulse
+        pause_detector
     }
 
     const fn since(start: Instant) -> Self {
@@ -85,19 +85,19 @@ impl Pulse {
 /// Which pauses one connection has outlasted.
 #[derive(Debug)]
 pub(crate) struct Pauses {
-    pulse: Arc<Pulse>,
+    pause_detector: Arc<PauseDetector>,
     /// So the kernel is asked only once after each.
     outlasted_ms: AtomicU64,
 }
 
 impl Pauses {
-    pub(crate) const fn new(pulse: Arc<Pulse>) -> Self {
-        Self { pulse, outlasted_ms: AtomicU64::new(0) }
+    pub(crate) const fn new(pause_detector: Arc<PauseDetector>) -> Self {
+        Self { pause_detector, outlasted_ms: AtomicU64::new(0) }
     }
 
     pub(crate) fn time_since_last(&self, now: Instant) -> Option<Duration> {
-        let woke_ms = Some(self.pulse.beat(now)).filter(|woke_ms| *woke_ms > 0)?;
-        Some(now.duration_since(self.pulse.start + Duration::from_millis(woke_ms)))
+        let woke_ms = Some(self.pause_detector.beat(now)).filter(|woke_ms| *woke_ms > 0)?;
+        Some(now.duration_since(self.pause_detector.start + Duration::from_millis(woke_ms)))
     }
 
     /// Until when a request must wait, so that those of closed connections go first.
@@ -105,7 +105,7 @@ impl Pauses {
         let woke_at = now - self.time_since_last(now)?;
         let until = woke_at + Duration::from_millis(HEAD_START_MS);
 
-        (now < until && self.pulse.is_sole_server() && !is_closed()).then_some(until)
+        (now < until && self.pause_detector.is_sole_server() && !is_closed()).then_some(until)
     }
 
     /// Whether input has waited through a pause, in a connection that is closed now. `age` tells when the last of it has arrived.
@@ -115,8 +115,8 @@ impl Pauses {
         is_closed: impl FnOnce() -> bool,
         age: impl FnOnce() -> Option<Duration>,
     ) -> bool {
-        let woke_ms = self.pulse.beat(now);
-        if woke_ms == self.outlasted_ms.load(Ordering::Relaxed) || self.pulse.is_sole_server() {
+        let woke_ms = self.pause_detector.beat(now);
+        if woke_ms == self.outlasted_ms.load(Ordering::Relaxed) || self.pause_detector.is_sole_server() {
             return false;
         }
 
@@ -124,7 +124,7 @@ impl Pauses {
         let age = age().unwrap_or(Duration::from_millis(MIN_PAUSE_MS));
         let has_waited = self.time_since_last(now).is_some_and(|awake| awake < age);
         if has_waited && is_closed() {
-            self.pulse.has_dropped.store(true, Ordering::Relaxed);
+            self.pause_detector.has_dropped.store(true, Ordering::Relaxed);
             return true;
         }
 
@@ -148,9 +148,9 @@ mod tests {
         ] {
             let start = Instant::now();
             let at = |time_ms| start + Duration::from_millis(time_ms);
-            let pauses = Pauses::new(Arc::new(Pulse::since(start)));
+            let pauses = Pauses::new(Arc::new(PauseDetector::since(start)));
             for time_ms in beats_ms {
-                pauses.pulse.beat(at(*time_ms));
+                pauses.pause_detector.beat(at(*time_ms));
             }
 
             let read = || pauses.is_abandoned(at(1_000), || is_closed, || Some(Duration::from_millis(age_ms)));
@@ -162,10 +162,10 @@ mod tests {
     fn a_sole_server_drops_nothing_and_lets_closed_connections_go_first() {
         let start = Instant::now();
         let at = |time_ms| start + Duration::from_millis(time_ms);
-        let pauses = Pauses::new(Arc::new(Pulse::since(start)));
+        let pauses = Pauses::new(Arc::new(PauseDetector::since(start)));
         assert_eq!(pauses.held_until(at(1_000), || false), None, "it has other servers");
 
-        pauses.pulse.set_sole_server(true);
+        pauses.pause_detector.set_sole_server(true);
         assert!(!pauses.is_abandoned(at(1_000), || true, || Some(Duration::from_millis(500))));
 
         assert_eq!(pauses.held_until(at(1_010), || true), None);
