@@ -24,9 +24,24 @@ pub(crate) fn says(text: &str, meaning: Meaning) -> bool {
         Meaning::NoLeader => text.starts_with("no leader is known"),
         Meaning::RolledBack => text.starts_with("the data directory was rolled back"),
         Meaning::AdvisesRecovery => text.contains("recover`") || text.contains("restore a backup"),
-        Meaning::LevelTooLow => text.contains("feature level"),
+        Meaning::LevelTooLow => text.contains("need feature level"),
         Meaning::TooLongForFirstForm => {
             text.contains(&format!("in one list, the limit is {MAX_TRANSACTION_OPERATIONS}"))
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A timeout quotes the node's troubles. Taking it for a refusal would hide that the write may have been applied.
+    #[test]
+    fn advice_that_mentions_a_level_is_no_refusal() {
+        let refusal = "large values need feature level 1, which waits for n3; see `raftctl status`";
+        let advice = "check that their program has not changed without a new feature level";
+
+        assert!(says(refusal, Meaning::LevelTooLow));
+        assert!(!says(advice, Meaning::LevelTooLow));
     }
 }
