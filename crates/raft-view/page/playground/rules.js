@@ -27,8 +27,8 @@ import { chip, quoted } from '#text/words';
  * @property {Passage} answer
  * @property {Markup} property names and states the safety property that needs the rule
  * @property {string[]} code the excerpts of the source that hold the rule
- * @property {string} [startsAt] the mark at which the mutant's replay begins, if not the first
- * @property {string} repeatsFrom the same for the real code: the last mark before the rule makes a difference
+ * @property {Cue} [startsAt] the event at which the mutant's replay begins, if not the first
+ * @property {string} repeatsFrom the mark at which that of the real code begins: the last before the rule makes a difference
  * @property {Commentary} [commentary] further sentences that differ without the rule
  */
 
@@ -104,7 +104,7 @@ const RULES = [
   {
     title: 'An outdated leader',
     mutant: 'vote_without_comparing_logs',
-    startsAt: 'n3 killed',
+    startsAt: dies(3),
     repeatsFrom: 'n1 killed',
     question: html`A leader makes all logs equal to its own, so it must have every committed entry. <em>The rule:</em> a
       server refuses a candidate whose log is behind its own: it ends in an older term, or in the same term and is
@@ -149,7 +149,7 @@ const RULES = [
   {
     title: 'A hasty commit',
     mutant: 'commit_of_an_older_term',
-    startsAt: 'n1 leads term 1',
+    startsAt: does(1, 'request'),
     repeatsFrom: 'n1 leads term 3',
     question: html`Is an entry safe once a majority has it? Not if it is from an earlier term. <em>The rule:</em> a leader
       counts copies only for entries of its own term. Committing one of those commits all before it. These servers were
@@ -231,7 +231,8 @@ async function tellRule(rule, { link, events }, simulation, stage) {
   }
   const damage = cluster.history.moments.find(({ mark }) => mark === TWO_LEADERS || mark === LOST_ENTRY);
   if (damage) throw new Error(`the rule has not prevented the damage: ${damage.mark}`);
-  const stretch = { from: begin(rule.repeatsFrom, stage), until: cluster.history.end, code: rule.code };
+  const from = begin(timeOf(rule.repeatsFrom, stage), stage);
+  const stretch = { from, until: cluster.history.end, code: rule.code };
   const answer = play('With the rule.', rule.answer, stretch, stage);
   const { lesson } = stage;
   if (!lesson) return spaced([answer, rule.property]);
@@ -251,7 +252,8 @@ async function playMutant(rule, events, simulation, stage) {
   const untilDamage = events.filter(({ t }) => t <= Math.max(...ends));
   simulation.showRecording(untilDamage, commentary);
 
-  let from = begin(rule.startsAt, stage);
+  const first = rule.startsAt && events.find(rule.startsAt);
+  let from = begin(first?.t, stage);
   stage.cluster.view.player.seek(from);
   stage.lesson?.play([[from, rule.question]]);
   await stage.ask(rule.question, 'Play without the rule');
@@ -284,14 +286,14 @@ function play(heading, passage, { from, until, code }, { cluster, lesson }) {
 }
 
 /**
- * Follows the key if the story writes it, and returns the time just before a mark.
- * @param {string | undefined} mark
+ * Follows the key if the story writes it, and returns the time just before an event.
+ * @param {number | undefined} t
  * @param {Stage} stage
  */
-function begin(mark, stage) {
+function begin(t, stage) {
   const { view, history } = stage.cluster;
   if (history.clients.length > 0) view.followed = { key: stage.key };
-  return mark === undefined ? history.opening : timeOf(mark, stage) - 1;
+  return t === undefined ? history.opening : t - 1;
 }
 
 /** @param {string} mark @param {Stage} stage */
