@@ -45,16 +45,29 @@ impl Server {
             return self.broadcast_invalidations();
         }
 
-        let (mut ready, mut listed) = (VecDeque::new(), BTreeSet::new());
         let allowance = Allowance {
             time: TimeLimit::new(Rc::clone(&self.clock)),
             open_bytes: self.open_bytes().saturating_add(self.settings.buffer_bytes),
         };
+
+        let woken = self.drain_effects(&allowance);
+        if !woken.is_empty() {
+            self.serve_woken(woken, &allowance);
+        }
+        self.broadcast_invalidations();
+    }
+
+    /// Serves the waiters of these keys, and of those that their commands change.
+    fn serve_woken(&mut self, mut woken: Vec<Key>, allowance: &Allowance) {
+        let (mut ready, mut listed) = (VecDeque::new(), BTreeSet::new());
+
         loop {
-            ready.extend(self.drain_effects(&allowance).into_iter().filter(|key| listed.insert(key.clone())));
-            let Some(key) = ready.pop_front() else { return self.broadcast_invalidations() };
+            ready.extend(woken.into_iter().filter(|key| listed.insert(key.clone())));
+            let Some(key) = ready.pop_front() else { return };
+
             listed.remove(&key);
-            self.serve_waiters(&key, &allowance);
+            self.serve_waiters(&key, allowance);
+            woken = self.drain_effects(allowance);
         }
     }
 

@@ -72,7 +72,7 @@ impl Channels {
     }
 
     pub(crate) fn is_subscriber(&self, client: ClientId) -> bool {
-        self.all_of(client).next().is_some()
+        !self.subscriptions.is_empty() && self.all_of(client).next().is_some()
     }
 
     /// The memory for the subscriptions of a client.
