@@ -3,9 +3,9 @@
 //! Each request names where it continues, and nothing waits for a reader. Entries that are not in memory come from the disk, which may
 //! keep segments after the protocol has compacted them. A read there needs the terms of its entries, so this module remembers those.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
-use raft_core::{ClusterTime, Entry, LogIndex, LogPosition, Raft, Term};
+use raft_core::{ClusterTime, Entry, LogIndex, LogPosition, Raft};
 use raft_storage::Retention;
 
 use crate::disk::jobs::DiskJob;
@@ -45,7 +45,7 @@ pub(in crate::replica) struct LogCopies {
     retention: Retention,
     kept_bytes: u64,
     /// Where each term begins among the applied entries that have been in this server's log.
-    term_starts: BTreeMap<LogIndex, Term>,
+    term_starts: VecDeque<LogPosition>,
     /// The results of reads by their first index, oldest first. A failed one has no entries.
     results: VecDeque<(LogIndex, Vec<Entry>)>,
 }
@@ -54,15 +54,20 @@ impl LogCopies {
     pub(in crate::replica) fn new(shared: &Shared) -> Self {
         let starts = shared.raft().into_iter().flat_map(|raft| raft.log().terms()).map(|(first, _)| first);
         let applied = starts.filter(|first| first.index <= shared.applied).take(MAX_TERMS);
-        Self { term_starts: applied.map(|first| (first.index, first.term)).collect(), ..Self::default() }
+
+        let mut term_starts = VecDeque::new();
+        applied.for_each(|earlier| term_starts.push_front(earlier));
+        Self { term_starts, ..Self::default() }
     }
 
     pub(in crate::replica) fn note_applied(&mut self, position: LogPosition) {
-        if self.term_starts.last_key_value().is_none_or(|(_, term)| *term != position.term) {
-            self.term_starts.insert(position.index, position.term);
+        if self.term_starts.back().is_some_and(|start| start.term == position.term) {
+            return;
         }
+
+        self.term_starts.push_back(position);
         if self.term_starts.len() > MAX_TERMS {
-            self.term_starts.pop_first();
+            self.term_starts.pop_front();
         }
     }
 
@@ -98,7 +103,9 @@ impl LogCopies {
     /// For each term from `first` to `last`, its first entry and the index of its last; `None` if they are not known.
     fn terms(&self, first: LogIndex, mut last: LogIndex) -> Option<Vec<(LogPosition, LogIndex)>> {
         let mut terms = VecDeque::new();
-        for (&start, &term) in self.term_starts.range(..=last).rev() {
+        let starts = self.term_starts.range(..self.term_starts.partition_point(|start| start.index <= last));
+
+        for &LogPosition { term, index: start } in starts.rev() {
             terms.push_front((LogPosition::new(term, start.max(first)), last));
             if start <= first {
                 return Some(terms.into());
