@@ -1,5 +1,7 @@
 //! The situations whose data is kept of each release: how its programs create them, and the commands whose output is recorded.
 
+mod faults;
+
 use std::fs::{read, remove_dir_all, write};
 use std::path::{Path, PathBuf};
 
@@ -8,9 +10,7 @@ use serde_json::Value;
 use super::commands::commands;
 use super::redis_commands::{CHANGE, CHANGE_FIELDS, LOAD_SCRIPT, READ, READ_FIELDS, WRITE, WRITE_FIELDS};
 use super::session::Session;
-use super::trouble_commands::{
-    FORK, INTERRUPT_REVERTS, QUOTAS, RESUME_REVERTS, ROLL_BACK, START_FORKED, START_OUTDATED, START_SET_ASIDE,
-};
+use super::trouble_commands::{INTERRUPT_REVERTS, QUOTAS, RESUME_REVERTS};
 use super::{archive_commands, entries, init_commands};
 use crate::patience::eventually;
 
@@ -29,8 +29,8 @@ pub(super) const SCENARIOS: [(&str, Scenario); 21] = [
     ("snapshot", snapshot),
     ("backup", backup),
     ("members", members),
-    ("torn", torn),
-    ("recovering", recovering),
+    ("torn", faults::torn),
+    ("recovering", faults::recovering),
     ("forming", forming),
     ("users", users),
     ("users-snapshot", users_in_a_snapshot),
@@ -40,11 +40,11 @@ pub(super) const SCENARIOS: [(&str, Scenario); 21] = [
     ("archive", archive),
     ("init", init),
     ("redis-fields", redis_fields),
-    ("outdated", outdated),
+    ("outdated", faults::outdated),
     ("revert", revert),
     ("reused", reused),
-    ("set-aside", set_aside),
-    ("forked", forked),
+    ("set-aside", faults::set_aside),
+    ("forked", faults::forked),
     ("commands", commands),
 ];
 
@@ -247,71 +247,6 @@ fn members(session: &mut Session) -> String {
     format!("{files}{commands}")
 }
 
-/// A single node after a power failure: the last write is torn, as one of its sectors did not reach the disk.
-fn torn(session: &mut Session) -> String {
-    let member = session.cluster().member(1);
-    session.run(&format!("start 1 --cluster {member} --segment-size 16KiB"));
-    session.run("raftctl set color green");
-    let segment = session.folder().join("n1/log-00000000000000000001");
-    let before = read(&segment).expect("the log has a segment");
-    session.run("raftctl set torn $(printf '%02000d' 0)");
-    session.cluster().node(1).kill();
-    let mut after = read(&segment).expect("the log has a segment");
-    let sectors = after.chunks_mut(512).zip(before.chunks(512));
-    let (written, old) = sectors.filter(|(after, before)| after != before).last().expect("a batch was written");
-    written.copy_from_slice(old);
-    write(&segment, after).expect("the node has stopped");
-    let commands = "
-        start 1
-        raftctl scan
-        raftctl set torn again
-        stop
-        raftd verify --data-dir n1 > /dev/null
-        ";
-    files("n1") + commands
-}
-
-/// Three nodes, one of which has lost an entry in the middle of its log, has detected it, and has reached no peer since.
-fn recovering(session: &mut Session) -> String {
-    let list = [1, 2, 3].map(|id| session.cluster().member(id)).join(",");
-    session.run(&format!("start 1 2 3 --cluster {list} {SMALL}"));
-    for number in 1..=9 {
-        session.run(&format!("raftctl set key{number} value{number}"));
-    }
-    session.run("settle");
-    session.run("stop");
-    flip_a_bit_of(&session.folder().join("n1"), b"value5");
-    session.run(&format!("start 1 {SMALL}"));
-    session.run("stop");
-    "
-        raftd verify --data-dir n1
-        raftd log --data-dir n1
-        raftd recover --data-dir n1 --data-dir n2 --data-dir n3
-        raftd recover --data-dir n1 --data-dir n2 --data-dir n3 --yes --into n7 --id 7 --cluster 7=127.0.0.1:7007 > /dev/null
-        start 7
-        raftctl scan
-        stop
-        start 1 2 3
-        raftctl scan
-        settle
-        stop
-        raftd verify --data-dir n1 > /dev/null
-        "
-    .to_owned()
-}
-
-/// Flips a bit of `value` in the log of a stopped node.
-fn flip_a_bit_of(data: &Path, value: &[u8]) {
-    let found = entries(data).into_iter().find_map(|path| {
-        let bytes = read(&path).expect("the node has stopped");
-        let place = bytes.windows(value.len()).position(|window| window == value)?;
-        Some((path, bytes, place))
-    });
-    let (path, mut bytes, place) = found.expect("the log has the entry");
-    bytes.get_mut(place).into_iter().for_each(|byte| *byte ^= 1);
-    write(path, bytes).expect("the node has stopped");
-}
-
 /// Three nodes that were stopped while they formed their cluster: two have prepared it, and the third does not know.
 fn forming(session: &mut Session) -> String {
     let list = [1, 2, 3].map(|id| session.cluster().member(id)).join(",");
@@ -494,7 +429,7 @@ fn init(session: &mut Session) -> String {
     init_commands::RUN.to_owned()
 }
 
-// --- the situations since 0.1.5, whose hash fields expire, and which marks disks and keeps journals ------------------
+// --- the situations since 0.1.5, whose hash fields expire, and which keeps journals ----------------------------------
 
 /// Hash fields with deadlines: of database 0 in a snapshot and in a backup, and of database 1 in the log.
 fn redis_fields(session: &mut Session) -> String {
@@ -517,15 +452,6 @@ fn redis_fields(session: &mut Session) -> String {
     format!("{}{start}\n{usage}{}stop\n{restore}\n{start}\n{usage}stop", files("n1"), in_second(&usage))
 }
 
-/// Three nodes, one of which was rolled back and knows it.
-fn outdated(session: &mut Session) -> String {
-    let list = [1, 2, 3].map(|id| session.cluster().member(id)).join(",");
-    session.run(&format!("start 1 2 3 --cluster {list} {SMALL}"));
-
-    run_all(session, ROLL_BACK);
-    START_OUTDATED.to_owned()
-}
-
 /// A single node with the journals of two interrupted reverts, one in each keyspace.
 fn revert(session: &mut Session) -> String {
     let member = session.cluster().member(1);
@@ -544,7 +470,7 @@ fn revert(session: &mut Session) -> String {
     format!("start 1 {QUOTAS}\n({AWAIT_LEVEL}) > /dev/null\n{RESUME_REVERTS}")
 }
 
-// --- the situations since 0.1.6, which reuses the files of its log, sets data aside, and marks forks -----------------
+// --- the situations since 0.1.6, which reuses the files of its log --------------------------------------------------
 
 /// A single node whose segments have tags. The last one is in a reused file, so batches of a compacted segment follow its end.
 fn reused(session: &mut Session) -> String {
@@ -589,34 +515,4 @@ fn has_earlier_batches(segment: &Path) -> bool {
         let has_data = sector.iter().take(504).any(|byte| *byte != 0);
         has_data && sector.get(504..508) != own_tag
     })
-}
-
-fn begin_with_three_nodes(session: &mut Session) {
-    let list = [1, 2, 3].map(|id| session.cluster().member(id)).join(",");
-    session.run(&format!("start 1 2 3 --cluster {list} {SMALL}"));
-    session.run(AWAIT_LEVEL);
-}
-
-/// Three nodes, one of which was rolled back, has set its data aside, and has rejoined as a new disk.
-fn set_aside(session: &mut Session) -> String {
-    begin_with_three_nodes(session);
-    run_all(session, ROLL_BACK);
-
-    // Node 3 exits once the others have a leader without it.
-    session.run(&format!("start 2 {SMALL}"));
-    session.cluster().node(3).wait();
-    session.run(&format!("start 3 {SMALL}"));
-    session.run("settle");
-
-    format!("{}{START_SET_ASIDE}", files("n3/set-aside-*"))
-}
-
-/// Three nodes, two of which were rolled back and have continued. Node 1 has a write that they lack, and the mark of a fork.
-fn forked(session: &mut Session) -> String {
-    begin_with_three_nodes(session);
-    run_all(session, FORK);
-
-    let mark = session.folder().join("n1/forked");
-    eventually(|| mark.exists());
-    format!("{}{START_FORKED}", files("n1"))
 }
