@@ -2,6 +2,8 @@
 //!
 //! Each check is O(1). They run in debug builds and in every simulation, which also checks the invariants between
 //! servers (one leader per term, committed entries in all later leaders' logs).
+//!
+//! A peer's message cannot break them. The one crash that a peer can cause is `snapshot::crash_if_peer_contradicts_leader`.
 
 use crate::entry::Payload;
 use crate::reason::RoleName;

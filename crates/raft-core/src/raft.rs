@@ -66,7 +66,7 @@ impl Raft {
     ///
     /// # Panics
     /// On a bug of this crate, or if the driver confirms a write that does not exist. Never because of a peer's
-    /// message.
+    /// message, unless it is a snapshot with forged committed state.
     pub fn step(&mut self, now: Instant, input: Input, effects: &mut Vec<Effect>) {
         self.step_with(now, effects, |raft| ((), raft.handle(input)));
     }
