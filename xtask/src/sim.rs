@@ -18,7 +18,7 @@ const BENCH: &str = "raftd-bench";
 #[derive(clap::Args)]
 #[command(disable_help_flag = true)]
 pub(crate) struct Forwarded {
-    /// The program's own arguments, such as `--states N` or `--scripts N`
+    /// The program's own arguments, which its `--help` lists
     #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
     rest: Vec<String>,
 }
