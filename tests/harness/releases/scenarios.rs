@@ -2,7 +2,7 @@
 
 mod faults;
 
-use std::fs::{read, remove_dir_all, write};
+use std::fs::{read, remove_dir_all};
 use std::path::{Path, PathBuf};
 
 use serde_json::Value;
