@@ -213,8 +213,13 @@ fn await_whole(world: &mut World, members: &[usize]) {
     // A new disk waits for its seat, and a difference may show only with a write.
     let limit = world.now + 2 * patience_to_agree(world);
 
+    // A leader with room for one write would refuse the others each time, and their members would rightly report that.
+    let writes_at_once = if world.scenario.settings.has_small_limits() { 1 } else { usize::MAX };
+
     while world.violation.is_none() {
-        write_at(world, members);
+        for writers in members.chunks(writes_at_once) {
+            write_at(world, writers);
+        }
 
         let Some((node, what)) = find_outsider(world, members) else { return };
         if world.now >= limit {
