@@ -59,6 +59,11 @@ impl Slowdowns {
         }
     }
 
+    /// The start of the period that includes `time`, or else that time.
+    pub(crate) fn start_around(&self, time: Time) -> Time {
+        self.0.iter().find(|period| period.contains(&time)).map_or(time, |period| period.start)
+    }
+
     /// How much of `wait` they cover.
     pub(crate) fn within(&self, wait: &Range<Time>) -> Time {
         let overlap = |period: &Range<Time>| period.end.min(wait.end).saturating_sub(period.start.max(wait.start));
@@ -115,6 +120,7 @@ mod tests {
         assert_eq!(slowdowns.within(&(0..100)), 30);
         assert_eq!(slowdowns.within(&(25..55)), 10);
         assert_eq!(slowdowns.within(&(30..50)), 0);
+        assert_eq!([55, 40].map(|time| slowdowns.start_around(time)), [50, 40]);
     }
 
     #[test]

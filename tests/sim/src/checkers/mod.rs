@@ -120,6 +120,8 @@ pub(crate) struct Checkers {
     pub(crate) answers: answers::Answers,
     pub(crate) alarms: false_alarms::FalseAlarms,
     pub(crate) slowdowns: false_alarms::Slowdowns,
+    /// The pauses of servers that had just read their clocks.
+    pub(crate) held_clocks: false_alarms::Slowdowns,
     pub(crate) read_indexes: read_index::ReadIndexes,
     pub(crate) real_time: real_time::RealTime,
     pub(crate) linearizable: linearizable::Linearizable,
@@ -154,6 +156,7 @@ impl Checkers {
             answers: answers::Answers::default(),
             alarms: false_alarms::FalseAlarms::new(nodes),
             slowdowns: false_alarms::Slowdowns::default(),
+            held_clocks: false_alarms::Slowdowns::default(),
             read_indexes: read_index::ReadIndexes::default(),
             real_time: real_time::RealTime::default(),
             linearizable: linearizable::Linearizable::default(),

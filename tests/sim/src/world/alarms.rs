@@ -100,10 +100,14 @@ impl World {
         };
         let Some(guard) = guard else { return };
 
-        let wait = self.now.saturating_sub(waited.as_nanos() as Time)..self.now;
+        // A leader that has read its clock before a pause dates all that arrives meanwhile to the start of that pause.
+        let sent = self.now.saturating_sub(waited.as_nanos() as Time);
+        let backdated = sent - self.checkers.held_clocks.start_around(sent);
+        let wait = sent - backdated..self.now;
+
         // The disks and links of some runs are always slower than the shortest timeouts.
         let injected = self.checkers.slowdowns.within(&wait) + self.longest_exchange();
-        let held_up = Duration::from_nanos(injected).min(waited);
+        let held_up = Duration::from_nanos(injected).min(waited + Duration::from_nanos(backdated));
 
         // One result with large values fills a session until its client has it, and the client library then retries.
         let body = &response.body;

@@ -114,6 +114,7 @@ impl World {
             process.held_clock = Some(clock);
             machine.process = Some(process);
             self.coverage.count(Count::PauseAfterClock);
+            self.checkers.held_clocks.note(now..now + lasts);
             self.schedule(now + lasts, Event::Resume { node });
             return;
         }
