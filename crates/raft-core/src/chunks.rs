@@ -29,6 +29,8 @@ pub(crate) struct OutgoingSnapshot {
     /// The state of that chunk.
     pub(crate) chunk: Chunk,
     pub(crate) doubt: Doubt,
+    /// Until then no further question is put behind several chunks.
+    quiet_until: Instant,
     /// How many times in a row chunks were lost.
     pub(crate) losses: u32,
 }
@@ -51,14 +53,15 @@ pub(crate) enum Doubt {
     /// like a loss. So the leader waits for one more round trip, however long that is: until the follower confirms this
     /// round.
     Overdue(ReadRound),
-    /// The leader asks with each heartbeat.
+    /// The leader asks until the follower replies.
     Asking,
 }
 
 impl OutgoingSnapshot {
     /// A transfer whose first chunk is sent at `due`.
     pub(crate) const fn new(last: LogPosition, due: Instant) -> Self {
-        Self { last, stored: 0, offset: 0, chunk: Chunk::Due(due), doubt: Doubt::None(due), losses: 0 }
+        let (chunk, doubt) = (Chunk::Due(due), Doubt::None(due));
+        Self { last, stored: 0, offset: 0, chunk, doubt, quiet_until: Instant(0), losses: 0 }
     }
 
     /// When the latest chunk may be sent; `None` if it is sent, or the window is full.
@@ -91,7 +94,14 @@ impl OutgoingSnapshot {
             Doubt::None(_) | Doubt::Overdue(_) | Doubt::Asking => self.doubt,
         };
 
-        self.doubt == Doubt::Asking
+        // On a narrow link questions pile up behind the chunks. With one for each heartbeat, the replies would outlast the patience.
+        let is_behind_chunks = self.offset > self.stored;
+        let asks = self.doubt == Doubt::Asking && (!is_behind_chunks || now >= self.quiet_until);
+        if asks && is_behind_chunks {
+            self.quiet_until = now.after(config.election_timeout_min);
+        }
+
+        asks
     }
 
     /// The link has lost what was in flight. Nothing more is sent until the follower says where to resume.

@@ -181,6 +181,46 @@ fn a_distant_follower_gets_each_chunk_once_and_sixteen_per_round_trip() {
     assert_eq!(take_sent_chunks(&mut cluster).len(), chunks);
 }
 
+/// Questions wait behind the chunks, while heartbeats pass them. So their replies come long after the next confirmed heartbeat.
+#[test]
+fn a_follower_behind_a_narrow_link_gets_each_chunk_once() {
+    // In fifths of a heartbeat interval.
+    const CHUNK_TIME: usize = 300;
+    const QUESTION_TIME: usize = 1;
+
+    let mut cluster = cluster_with_n3_behind(60);
+    cluster.heal();
+    cluster.streams_chunks = true;
+    let chunks = cluster.nodes[&n(1)].state.len().div_ceil(8);
+
+    let mut link = VecDeque::new();
+    let mut free_at = 0;
+    for now in (0..2 * chunks * CHUNK_TIME).step_by(5) {
+        cluster.wake_for_heartbeat(n(1));
+
+        for packet in std::mem::take(cluster.queue(n(3), n(1))) {
+            if let Body::InstallSnapshot { data, .. } = &packet.message.body {
+                free_at = free_at.max(now) + if data.is_empty() { QUESTION_TIME } else { CHUNK_TIME };
+                link.push_back((free_at, packet));
+            } else {
+                cluster.queue(n(3), n(1)).push_back(packet);
+            }
+        }
+        while let Some((_, packet)) = link.pop_front_if(|(arrives_at, _)| *arrives_at <= now) {
+            cluster.queue(n(3), n(1)).push_back(packet);
+        }
+
+        for follower in [n(2), n(3)] {
+            while cluster.deliver_one(follower, n(1)) {}
+            while cluster.deliver_one(n(1), follower) {}
+        }
+    }
+
+    assert!(chunks > 32, "{chunks}");
+    assert_eq!(take_sent_chunks(&mut cluster).len(), chunks);
+    assert_eq!(cluster.raft(n(3)).commit_index(), LogIndex(61));
+}
+
 /// All followers together are sent snapshots at the maximum rate, and not much slower.
 #[test]
 fn chunks_keep_to_their_rate() {
