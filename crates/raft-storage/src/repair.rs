@@ -177,6 +177,7 @@ fn reinitialise<D: Disk>(
     };
 
     let names = directory::list(disk)?;
+    let is_discarded = names.iter().any(|name| name == marks::DISCARDED_NAME);
     set_aside::keep(disk, &names, salvaged)?;
     HardStateFile::remove(disk)?;
     marks::remove_all(disk, &names)?;
@@ -190,9 +191,13 @@ fn reinitialise<D: Disk>(
     label_as_damaged(disk, &snapshots)?;
     formation::write(disk, identity, &Formation { cluster, configuration: Configuration::default(), formed: true })?;
     identity_file::write(disk, identity)?;
+
+    // A floor makes the server repair its log from the old entries. Those of a discarded disk may be of another history, and
+    // nobody needs them: it has given way to a leader with a majority.
     let covered = snapshot::covered_by(&snapshots);
     let floor = Some(salvaged.floor(salvaged.latest_term().max(covered.term), covered.index))
-        .filter(|floor| floor.term > Term(0));
+        .filter(|floor| floor.term > Term(0) && !is_discarded);
+
     let hard_state = HardState { floor, ..HardState::default() };
     let (voted_disk, incarnation, last_segment) = (None, Incarnation(0), number);
     // Entries of a higher level raise it again.

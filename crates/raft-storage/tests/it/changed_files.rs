@@ -239,6 +239,7 @@ fn what_a_disk_gives_up_stays_readable_and_only_an_operator_makes_room_for_more(
 
     let (storage, recovered) = Storage::open(disk, options(1)).unwrap();
     assert_eq!(recovered.entries, []);
+    assert!(recovered.remains.is_empty() && recovered.hard_state.floor.is_none(), "they may be of another history");
     assert_eq!(storage.notices().folders_set_aside(), ["set-aside-2-1", "set-aside-3-1", "set-aside-4-1"]);
 
     for count in 2..=4 {
