@@ -308,6 +308,7 @@ impl Redis {
         }
 
         let hands_over = resumes && self.random.chance(300);
+        self.has_handed_over |= hands_over;
         if hands_over || epoch.executor.is_over() || epoch.drains_until.is_some_and(|until| world.now >= until) {
             world.coverage.add(Count::RedisJobReturned, epoch.executor.statistics().returned_elements);
             epoch.executor.step(Event::Ended(Reason::STOPPING));

@@ -44,7 +44,7 @@ impl Redis {
 
         // Like the events above, these move the leadership.
         let settings = &scenario.settings;
-        let is_unsteady = settings.loss_per_mille > 0 || !settings.leader_priorities.is_empty();
+        let is_unsteady = self.has_handed_over || settings.loss_per_mille > 0 || !settings.leader_priorities.is_empty();
 
         (has_fault || (is_unsteady && exposure == Exposure::Something)).then_some(Circumstance::Failover)
     }

@@ -97,6 +97,8 @@ pub(crate) struct Redis {
     last_value: i64,
     /// Whether the list of jobs was read after all workers had left.
     is_audited: bool,
+    /// Whether the run has ended an epoch as a transfer of leadership does.
+    has_handed_over: bool,
 }
 
 impl Redis {
@@ -107,6 +109,7 @@ impl Redis {
             now: Rc::default(),
             gateways: BTreeMap::new(),
             late_parts: BTreeMap::new(),
+            has_handed_over: false,
             clients: clients::all(),
             crowd: Crowd::default(),
             left: BTreeMap::new(),
