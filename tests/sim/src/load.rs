@@ -237,7 +237,10 @@ impl Load<'_> {
     fn check_health(&mut self) {
         for node in 0..self.world.scenario.nodes {
             let committed_at = self.world.crowd.committed_at.get(&node).copied();
-            if serving::have_all_failed(&self.world.crowd.ended, node, committed_at, self.world.now) {
+            let process = self.world.node(node).process.as_ref();
+            let knows_leader = process.is_some_and(|process| process.server.replica().leader().is_some());
+
+            if serving::have_all_failed(&self.world.crowd.ended, node, knows_leader, committed_at, self.world.now) {
                 let hidden = || format!("n{} reports no trouble, and all its writes fail", node + 1);
                 self.world.require_property("Honest health", self.trouble_of(node).map(drop).ok_or_else(hidden));
                 self.world.coverage.count(Count::TroubleReported);

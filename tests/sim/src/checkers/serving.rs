@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use kv_client::Error;
+use kv_client::{Error, ErrorKind};
 use raft_core::Payload;
 
 use super::Verdict;
@@ -97,7 +97,15 @@ pub(crate) fn check_useful(writes: &[EndedWrite], period: &Range<Time>, least: u
 }
 
 /// Whether writes have ended at `node` in each second of a long time, and none has reached the store.
-pub(crate) fn have_all_failed(writes: &[EndedWrite], node: usize, committed_at: Option<Time>, now: Time) -> bool {
+///
+/// What has failed for lack of a leader says nothing about one that the node knows by now.
+pub(crate) fn have_all_failed(
+    writes: &[EndedWrite],
+    node: usize,
+    knows_leader: bool,
+    committed_at: Option<Time>,
+    now: Time,
+) -> bool {
     if committed_at.is_some_and(|at| now - at < UNNOTICED_FOR) {
         return false;
     }
@@ -106,7 +114,8 @@ pub(crate) fn have_all_failed(writes: &[EndedWrite], node: usize, committed_at: 
     let mut seconds = BTreeSet::new();
 
     for write in recent.filter(|write| write.node == node) {
-        if write.error.is_none() {
+        let Some(error) = &write.error else { return false };
+        if knows_leader && error.kind() == ErrorKind::NoLeader {
             return false;
         }
         seconds.insert((now - write.ended) / SECONDS);
