@@ -195,8 +195,11 @@ fn a_follower_behind_a_narrow_link_gets_each_chunk_once() {
 
     let mut link = VecDeque::new();
     let mut free_at = 0;
-    for now in (0..2 * chunks * CHUNK_TIME).step_by(5) {
+    let mut now = 0;
+    while cluster.raft(n(3)).commit_index() < LogIndex(61) {
+        assert!(now < 2 * chunks * CHUNK_TIME, "{chunks} chunks take too long");
         cluster.wake_for_heartbeat(n(1));
+        now += 5;
 
         for packet in std::mem::take(cluster.queue(n(3), n(1))) {
             if let Body::InstallSnapshot { data, .. } = &packet.message.body {
@@ -218,7 +221,6 @@ fn a_follower_behind_a_narrow_link_gets_each_chunk_once() {
 
     assert!(chunks > 32, "{chunks}");
     assert_eq!(take_sent_chunks(&mut cluster).len(), chunks);
-    assert_eq!(cluster.raft(n(3)).commit_index(), LogIndex(61));
 }
 
 /// All followers together are sent snapshots at the maximum rate, and not much slower.
