@@ -13,7 +13,7 @@
 //! | the commit index on disk | none: it is volatile (Figure 3.1) | part of its hard state | it is persisted as 0 |
 //! | proposals to a follower | refused; forwarding is the driver's | forwarded | only leaders are asked |
 //! | the order in which a leader or candidate turns to the others | by id | by a hash | by id, in both |
-//! | a restarted follower | its leader asks it anew as soon as it hears it | its leader does not notice | it is asked anew, in both |
+//! | a restarted follower | its leader probes it again as soon as it hears it | its leader does not notice | it is probed again, in both |
 //! | a follower whose link broke | asked again with the next heartbeat | sent entries with the next proposal | its progress is paused, as after any probe |
 
 use crate::network::Network;

@@ -199,7 +199,7 @@ fn rotate_leadership(world: &mut World) {
     serve(world);
 }
 
-/// A leader whose messages arrive, but which receives none, for good. PreVote alone would keep it leader for ever: it
+/// A leader that can still send messages, but never receives one again. PreVote alone would keep it leader forever: it
 /// must step down, and the others must serve.
 fn deafen_leader(world: &mut World) {
     let Some(leader) = world.leader().filter(|_| world.violation.is_none()) else { return };
