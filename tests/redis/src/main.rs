@@ -8,11 +8,13 @@
 //! | `sizes`, `sizes.txt`, `long_strings` | large collections and strings |
 //! | `diagnostics` | `MONITOR` and `SLOWLOG` |
 //! | `twins`, `promises` | how replies are compared, and where Redis leaves them open |
+//! | `encodings` | where two configurations of Redis disagree |
 //! | `side`, `ours`, `theirs`, `clock.c` | the two servers, with one clock |
 //! | `frame` | the bytes on the wire |
 
 #[cfg(test)]
 mod diagnostics;
+mod encodings;
 mod frame;
 mod game;
 mod grammar;
@@ -79,7 +81,8 @@ fn main() -> Result<ExitCode> {
         println!("{elements} elements: no reply differs");
         return Ok(ExitCode::SUCCESS);
     }
-    let play = if lua { lua_programs::play } else { game::play };
+
+    let play: encodings::Play = if lua { lua_programs::play } else { game::play };
     let seeds = only.map_or(from..from + seeds, |seed| seed..seed + 1);
     let (mut ours, mut theirs, mut tally, mut failures) = (Ours::default(), Theirs::start()?, Tally::new(), 0);
     for seed in seeds.clone() {
@@ -88,11 +91,15 @@ fn main() -> Result<ExitCode> {
         if only.is_some() {
             println!("{}", twins.transcript.join("\n"));
         }
-        if let Err(difference) = outcome {
-            println!("seed {seed}: {difference:#}");
-            failures += 1;
+
+        let Err(difference) = outcome else { continue };
+        println!("seed {seed}: {difference:#}");
+        match encodings::find_agreeing(&mut ours, play, seed)? {
+            Some(setting) => println!("  with {}, Redis gives all of raftd's answers", setting.join(" ")),
+            None => failures += 1,
         }
     }
+
     let succeeded: u64 = tally.iter().filter(|(name, _)| !name.contains('|')).map(|(_, count)| count).sum();
     println!("{} seeds, {succeeded} requests without an error: {failures} seeds differ", seeds.count());
     Ok(if failures == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })

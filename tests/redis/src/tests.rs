@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use raftd_local::skips;
 
+use crate::encodings::{PACKED_HASHES, SKIP_LISTS, find_agreeing};
 use crate::frame::{Frame, encode, keyword, show, words};
 use crate::game::{Tally, play};
 use crate::grammar::Grammar;
@@ -67,6 +68,39 @@ fn random_requests_get_the_replies_of_redis_and_use_every_command() {
 fn large_collections_and_long_strings_get_the_replies_of_redis() {
     let Some(mut theirs) = redis() else { return };
     crate::compare_sizes(&mut theirs, ELEMENTS).unwrap();
+}
+
+#[test]
+fn where_two_configurations_of_redis_disagree_raftd_answers_as_one_of_them() {
+    let Some(mut usual) = redis() else { return };
+    let long_value = format!("hset hash field {}", "x".repeat(100));
+    let cases = [
+        (SKIP_LISTS, &["zadd scores 5e-324 1"][..], "sort scores"),
+        (PACKED_HASHES, &[&long_value, "hpexpire hash 51 fields 1 field"], "hpexpiretime hash fields 1 field"),
+    ];
+
+    for (setting, writes, question) in cases {
+        let answer = |side: &mut dyn Side| {
+            side.reset().unwrap();
+            writes.iter().for_each(|write| _ = ask(side, write));
+            side.handle(&Event::SetTime(START_MS + 51)).unwrap();
+            ask(side, question)
+        };
+
+        let other = answer(&mut Theirs::start_with(&setting).unwrap());
+        assert_ne!(answer(&mut usual), other, "{question}");
+        assert_eq!(answer(&mut Ours::default()), other, "{question}");
+    }
+}
+
+#[test]
+fn sort_does_not_see_the_range_error_of_an_earlier_request() {
+    let Some(mut theirs) = redis() else { return };
+    theirs.reset().unwrap();
+
+    ask(&mut theirs, "rpush list 1.5");
+    assert!(ask(&mut theirs, "zadd scores 1e999 member").is_error("ERR"));
+    assert_eq!(ask(&mut theirs, "sort list").strings(), words("1.5"));
 }
 
 #[test]
@@ -401,6 +435,7 @@ fn planted_bugs_are_found() {
     for bug in [["lpush", "rpush"], ["500", "501"], ["KEg$lshzxtnm", "KEA"], ["spop", "srandmember"], ["0.025", "0"]] {
         let mut ours = Buggy(Ours::default(), bug);
         let differs = |seed| play(&mut Twins::new(&mut ours, &mut theirs).unwrap(), seed, &mut Tally::new()).is_err();
-        assert!((0..SEEDS).any(differs), "{bug:?} is not found");
+        let seed = (0..SEEDS).position(differs).unwrap_or_else(|| panic!("{bug:?} is not found"));
+        assert_eq!(find_agreeing(&mut ours, play, seed as u64).unwrap(), None, "{bug:?} is excused");
     }
 }

@@ -65,7 +65,13 @@ pub(crate) struct Theirs {
 
 impl Theirs {
     pub(crate) fn start() -> Result<Self> {
+        Self::start_with(&[])
+    }
+
+    /// Each of `changes` replaces a usual setting.
+    pub(crate) fn start_with(changes: &[&str]) -> Result<Self> {
         check_version()?;
+
         let folder = tempfile::tempdir()?;
         let path = folder.path();
         std::fs::write(path.join("clock.c"), include_str!("clock.c"))?;
@@ -76,7 +82,8 @@ impl Theirs {
         clock.write_all_at(&START_MS.to_ne_bytes(), 0)?;
 
         let mut command = Command::new(PROGRAM);
-        command.args(SETTINGS.into_iter().flat_map(<[_; 2]>::from)).current_dir(path).stdout(Stdio::piped());
+        command.args(SETTINGS.into_iter().flat_map(<[_; 2]>::from)).args(changes);
+        command.current_dir(path).stdout(Stdio::piped());
         command.env("LD_PRELOAD", path.join("clock.so")).env("CLOCK_FILE", path.join("clock"));
         let mut process = Process::start(&mut command)?;
         let mut log = BufReader::new(process.take_stdout().context("the log is piped")?).lines().map_while(Result::ok);
@@ -153,8 +160,10 @@ impl Theirs {
     /// first command is answered, and its replies are written when the second is.
     fn settle(&mut self) -> Result<()> {
         self.command("")?;
-        // This one also clears `errno`, which `SORT` reads without having done so. It looks no key up, which would be a `keymiss`.
-        self.command("SCAN 0 MATCH no-such-key COUNT 1")
+
+        // `SORT` fails if any earlier command has left `ERANGE` in `errno`. Redis clears that when it parses a cursor with a leading
+        // zero. A scan looks no key up, which would be a `keymiss`.
+        self.command("SCAN 00 MATCH no-such-key COUNT 1")
     }
 }
 
