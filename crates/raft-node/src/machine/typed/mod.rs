@@ -31,9 +31,9 @@ pub use self::app::App;
 pub use self::error::CallError;
 pub use self::format::EncodedReply;
 pub(crate) use self::format::describe;
-use self::format::{Envelope, Outcome, Request};
+use self::format::{Envelope, Outcome};
 use self::losses::Losses;
-use self::sessions::{SessionCheck, Sessions};
+use self::sessions::Sessions;
 use self::snapshot::SnapshotHeader;
 use crate::machine::any_typed::{AnyTyped, Product, Purpose, Returned, STACK_BYTES, Task};
 use crate::machine::committed::Committed;
@@ -109,6 +109,18 @@ impl<A: App> Typed<A> {
     /// If this version of the program cannot decode or apply the command. Skipping it would make this replica diverge.
     fn execute(&mut self, entry: Committed, bytes: &[u8]) -> Result<EncodedReply, String> {
         self.sessions.expire(entry.stamp);
+
+        let app = self.app.as_mut().expect(NOT_LENT);
+        let mut run = |body| {
+            let command = decode_command::<A>(entry.index, body)?;
+            let is_upgrade = entry.level < app.feature_levels().supported;
+            self.losses.check_command(entry.index, is_upgrade, body, &command);
+
+            self.revision += 1;
+            let reply = caught(|| EncodedReply::applied(&app.apply(command, entry)));
+            reply.map_err(|panic| describe_panic(entry.index, body, &panic))
+        };
+
         let outcome = match format::split(bytes) {
             None => Outcome::NotTyped,
             Some((Envelope::OpenSession, _)) => Outcome::Opened(self.sessions.open(entry.index, entry.stamp)),
@@ -116,45 +128,31 @@ impl<A: App> Typed<A> {
                 self.need = Some(Need::HigherLevel);
                 Outcome::BelowLevel(entry.level)
             }
-            Some((Envelope::Command { request: None, .. }, body)) => return self.run(entry, body),
+            Some((Envelope::Command { request: None, .. }, body)) => return run(body),
             Some((Envelope::Command { request: Some(request), .. }, body)) => {
-                return self.run_once(entry, request, body);
+                return self.sessions.run_once(request, entry.stamp, || run(body));
             }
         };
         Ok(EncodedReply::of(&outcome))
     }
 
-    fn run_once(&mut self, entry: Committed, request: Request, body: &[u8]) -> Result<EncodedReply, String> {
-        match self.sessions.admit(request, entry.stamp) {
-            SessionCheck::Fresh => self.run(entry, body).inspect(|reply| self.sessions.keep(request, reply.clone())),
-            SessionCheck::Repeated(reply) => Ok(reply),
-            SessionCheck::Expired => Ok(EncodedReply::of(&Outcome::Expired)),
-        }
-    }
-
-    fn run(&mut self, entry: Committed, body: &[u8]) -> Result<EncodedReply, String> {
-        let index = entry.index;
-        let command = format::decode(body).map_err(|error| {
-            format!(
-                "the command at index {index} cannot be decoded: {error}; start a version of the program that knows it, and \
-                 give new commands a level with `App::level_of`"
-            )
-        })?;
-
-        let is_upgrade = entry.level < self.feature_levels().supported;
-        self.losses.check_command(index, is_upgrade, body, &command);
-
-        self.revision += 1;
-        let app = self.app.as_mut().expect(NOT_LENT);
-        caught(|| EncodedReply::applied(&app.apply(command, entry))).map_err(|panic| {
-            let name = format::variant_of(body).map(|name| format!(" `{name}`")).unwrap_or_default();
-            format!("the command{name} at index {index} has caused a panic: {}. {CURE}", format::printable(&panic))
-        })
-    }
-
     fn snapshot_header(&self) -> SnapshotHeader {
         SnapshotHeader { revision: self.revision, applied: self.applied.0, sessions: self.sessions.to_stored() }
     }
+}
+
+fn decode_command<A: App>(index: LogIndex, body: &[u8]) -> Result<A::Command, String> {
+    format::decode(body).map_err(|error| {
+        format!(
+            "the command at index {index} cannot be decoded: {error}; start a version of the program that knows it, and \
+             give new commands a level with `App::level_of`"
+        )
+    })
+}
+
+fn describe_panic(index: LogIndex, body: &[u8], panic: &str) -> String {
+    let name = format::variant_of(body).map(|name| format!(" `{name}`")).unwrap_or_default();
+    format!("the command{name} at index {index} has caused a panic: {}. {CURE}", format::printable(panic))
 }
 
 /// Decodes a state, and returns what it has lost.

@@ -9,8 +9,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use raft_core::{ClusterTime, LogIndex};
 use serde::{Deserialize, Serialize};
 
-use super::format::EncodedReply;
-use super::format::{Request, SessionId};
+use super::format::{EncodedReply, Outcome, Request, SessionId};
 
 /// How long a session stays after its last request.
 const WINDOW_SECONDS: u64 = 600;
@@ -19,16 +18,6 @@ const MAX_BYTES: usize = 16 << 20;
 /// What a session and a reply count besides their content.
 const SESSION_BYTES: usize = 128;
 const REPLY_BYTES: usize = 32;
-
-/// What to do with a request.
-#[derive(Debug, PartialEq, Eq)]
-pub(super) enum SessionCheck {
-    /// Apply it, then [`Sessions::keep`] the reply.
-    Fresh,
-    Repeated(EncodedReply),
-    /// It may have been applied, and its reply is gone.
-    Expired,
-}
 
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Sessions {
@@ -81,8 +70,17 @@ impl Sessions {
         }
     }
 
-    pub(super) fn admit(&mut self, request: Request, now: ClusterTime) -> SessionCheck {
-        let Some(session) = self.by_id.get_mut(&request.session) else { return SessionCheck::Expired };
+    /// Returns the reply to a request. Only its first copy is run, and a later one gets the same reply.
+    pub(super) fn run_once<E>(
+        &mut self,
+        request: Request,
+        now: ClusterTime,
+        run: impl FnOnce() -> Result<EncodedReply, E>,
+    ) -> Result<EncodedReply, E> {
+        // The request may have been applied, and its reply is gone.
+        let expired = || Ok(EncodedReply::of(&Outcome::Expired));
+
+        let Some(session) = self.by_id.get_mut(&request.session) else { return expired() };
         if session.used_at != seconds(now) {
             self.by_use.remove(&(session.used_at, request.session));
             session.used_at = seconds(now);
@@ -93,20 +91,19 @@ impl Sessions {
         while let Some((_, closed)) = session.replies.pop_front_if(|(sequence, _)| *sequence < session.lowest_open) {
             self.size_bytes -= size_of_reply(&closed);
         }
-
         if request.sequence < session.lowest_open {
-            return SessionCheck::Expired;
+            return expired();
         }
-        match session.replies.get(session.place_of(request.sequence)) {
-            Some((sequence, reply)) if *sequence == request.sequence => SessionCheck::Repeated(reply.clone()),
-            Some(_) | None => SessionCheck::Fresh,
-        }
-    }
 
-    pub(super) fn keep(&mut self, request: Request, reply: EncodedReply) {
-        let session = self.by_id.get_mut(&request.session).expect("the request was just admitted");
+        let place = session.place_of(request.sequence);
+        if let Some((_, kept)) = session.replies.get(place).filter(|(sequence, _)| *sequence == request.sequence) {
+            return Ok(kept.clone());
+        }
+
+        let reply = run()?;
         self.size_bytes += size_of_reply(&reply);
-        session.replies.insert(session.place_of(request.sequence), (request.sequence, reply));
+        session.replies.insert(place, (request.sequence, reply.clone()));
+        Ok(reply)
     }
 
     fn insert(&mut self, id: SessionId, session: Session) {
@@ -140,7 +137,13 @@ const fn seconds(time: ClusterTime) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::machine::typed::format::Outcome;
+
+    #[derive(Debug, PartialEq, Eq)]
+    enum SessionCheck {
+        Fresh,
+        Repeated(EncodedReply),
+        Expired,
+    }
 
     const fn at(seconds: u64) -> ClusterTime {
         ClusterTime(seconds * 1_000_000_000)
@@ -153,11 +156,18 @@ mod tests {
     /// Does what a machine does with a request, whose reply has `reply_bytes`.
     fn offer(sessions: &mut Sessions, request: Request, now: u64, reply_bytes: usize) -> SessionCheck {
         sessions.expire(at(now));
-        let admission = sessions.admit(request, at(now));
-        if admission == SessionCheck::Fresh {
-            sessions.keep(request, reply(reply_bytes));
+
+        let mut has_run = false;
+        let Ok(given) = sessions.run_once::<std::convert::Infallible>(request, at(now), || {
+            has_run = true;
+            Ok(reply(reply_bytes))
+        });
+
+        match has_run {
+            true => SessionCheck::Fresh,
+            false if given == EncodedReply::of(&Outcome::Expired) => SessionCheck::Expired,
+            false => SessionCheck::Repeated(given),
         }
-        admission
     }
 
     #[test]
