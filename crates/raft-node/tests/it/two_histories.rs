@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use raft_core::{Entry, NodeId, Payload};
+use raft_core::{Entry, NodeId, Payload, Raft};
 use raft_node::cluster::Trouble;
+use raft_node::driver::LogPlace;
 use raft_node::{Answer, Failure};
 use raft_storage::{Mark, MemDisk};
 use rand_core::{Rng, SeedableRng};
@@ -167,6 +168,48 @@ fn two_leaders_of_one_term_are_noticed() {
         }
         check_rejoins(&mut cluster, n(1));
     }
+}
+
+/// Its snapshot has all entries, so none stays in memory. The later leader begins at the same position.
+#[test]
+fn two_leaders_of_one_term_are_noticed_by_an_entry_that_is_on_disk_only() {
+    let mut cluster = Cluster::formed(3, 1);
+    cluster.ids().into_iter().for_each(|id| kill(&mut cluster, id));
+    let images = [n(2), n(3)].map(|id| cluster.server(id).disk.copy());
+    let usual = cluster.config.clone();
+
+    cluster.config.snapshot_threshold_bytes = 1_000;
+    cluster.start_all();
+    cluster.settle();
+
+    let mut writes = 0;
+    let is_in_snapshot =
+        |raft: &Raft| raft.snapshot().map(|snapshot| snapshot.last) == Some(raft.log().last_position());
+    while writes < 10 || !cluster.replica(n(1)).raft().is_some_and(is_in_snapshot) {
+        cluster.write(1);
+        pass(&mut cluster, 1);
+        writes += 1;
+    }
+
+    cluster.ids().into_iter().for_each(|id| kill(&mut cluster, id));
+    cluster.config = usual;
+    start_on(&mut cluster, n(2), &images[0]);
+    start_on(&mut cluster, n(3), &images[1]);
+    pass(&mut cluster, 3);
+    cluster.write(writes);
+
+    let leader = cluster.leader();
+    kill(&mut cluster, leader);
+    start(&mut cluster, leader);
+    pass(&mut cluster, 3);
+
+    cluster.config.log_tail_bytes = 0;
+    cluster.log_place = LogPlace::Disk;
+    start(&mut cluster, n(1));
+    assert!(cluster.run_until(|cluster| cluster.replica(n(1)).trouble() == Some(Trouble::Forked)));
+
+    let log = cluster.replica(n(1)).raft().unwrap().log();
+    assert!(log.is_evicted(log.last_index()), "{} to {}", log.base(), log.last_position());
 }
 
 /// n5 has neither history. It gets that of n1, which cannot commit it, and then meets a leader with the other one.

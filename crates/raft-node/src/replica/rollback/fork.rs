@@ -10,7 +10,7 @@
 //! differ. So if nothing shows that a leader has been through a term together with this server, the server has it resend an entry
 //! of that term, and compares.
 
-use raft_core::{AppendResult, Body, Entry, Log, LogIndex, LogPosition, Message, Raft, Term};
+use raft_core::{AppendResult, Body, ClusterTime, Entry, Log, LogIndex, LogPosition, Message, Raft, Term};
 use raft_net::Announcement;
 use raft_storage::Notices;
 
@@ -96,8 +96,8 @@ impl ForkCheck {
             agreed.term < term && agreed == log.last_position() && stored_by_leader() < agreed.term
         };
 
-        let sample = log.entry(agreed.index).filter(|_| is_in_doubt)?;
-        let hint = log.position(sample.position.index.previous())?;
+        let can_compare = stamp_at(log, agreed).is_some();
+        let hint = log.position(agreed.index.previous()).filter(|_| is_in_doubt && can_compare)?;
         Some(Message { term, body: Body::AppendEntriesReply(AppendResult::Mismatch { prev, hint }) })
     }
 
@@ -164,5 +164,15 @@ fn contradicts(log: &Log, committed: LogIndex, position: LogPosition) -> bool {
 
 /// Whether the log has another entry at the same position. Two leaders of one term hardly stamp the same nanosecond.
 fn differs(log: &Log, entry: &Entry) -> bool {
-    log.entry(entry.position.index).is_some_and(|own| own.position == entry.position && own.stamp != entry.stamp)
+    stamp_at(log, entry.position).is_some_and(|own| own != entry.stamp)
+}
+
+/// The stamp of the log's entry at `position`. Of the entries that are on disk only, the log knows that of its last one.
+fn stamp_at(log: &Log, position: LogPosition) -> Option<ClusterTime> {
+    if position == log.last_position() && log.is_evicted(position.index) {
+        return Some(log.last_stamp());
+    }
+
+    let entry = log.entry(position.index).filter(|entry| entry.position == position)?;
+    Some(entry.stamp)
 }
