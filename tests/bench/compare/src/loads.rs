@@ -7,7 +7,7 @@ use crate::measure::{Bench, Window};
 use crate::nodes::Nodes;
 use crate::part::Part;
 use crate::results::{Figures, ONLY_STEP, Point};
-use crate::system::System;
+use crate::system::{Programs, System};
 use crate::tools::output_of;
 
 /// Requests in flight: a single client, a busy application, and enough to saturate every system.
@@ -33,6 +33,8 @@ impl Bench {
                 }
                 drop(nodes);
 
+                points.push(self.burst(programs, SATURATED, &load)?);
+
                 // On a new cluster, the snapshots come at the same points in every round.
                 let nodes = self.start(programs)?;
                 points.push(Point::new(system, SATURATED, self.sustained(system).measure(&nodes, SATURATED, &load)?));
@@ -49,18 +51,27 @@ impl Bench {
         Ok(points)
     }
 
-    /// Measures sustained writes of 16 KB, likewise.
+    /// Measures writes of 16 KB, likewise.
     pub(crate) fn large_values(&self) -> Result<Vec<Point>> {
         let load = ["--kind=put", "--keys=1000", "--value-bytes=16000"];
         let mut points = Vec::new();
         for _ in 0..self.effort.rounds {
             for programs in self.programs_for(Part::LargeValues) {
+                points.push(self.burst(programs, BUSY, &load)?);
+
                 let nodes = self.start(programs)?;
                 let figures = self.sustained(programs.system).measure(&nodes, BUSY, &load)?;
                 points.push(Point::new(programs.system, BUSY, figures));
             }
         }
         Ok(points)
+    }
+
+    /// Measures the first writes of a new cluster, whose log has no files to reuse.
+    fn burst(&self, programs: &Programs, in_flight: u64, load: &[&str]) -> Result<Point> {
+        let nodes = self.start(programs)?;
+        let figures = self.effort.burst.measure(&nodes, in_flight, load)?;
+        Ok(Point::new(programs.system, in_flight, figures.of_a("burst")))
     }
 
     /// A window that includes the system's snapshots.

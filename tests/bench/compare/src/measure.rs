@@ -66,6 +66,8 @@ pub(crate) struct Effort {
     pub(crate) long: Window,
     /// For those of raftd.
     pub(crate) cycle: Window,
+    /// For the first writes of a new cluster.
+    pub(crate) burst: Window,
     /// How long writes pause before memory is measured.
     rest: Duration,
     /// All amounts of data are divided by this.
@@ -76,8 +78,17 @@ impl Effort {
     /// Only shows that everything works.
     pub(crate) const QUICK: Self = {
         let window = Window::new(200, 500);
-        let rest = Duration::ZERO;
-        Self { rounds: 1, kills: 1, short: window, medium: window, long: window, cycle: window, rest, divisor: 50 }
+        Self {
+            rounds: 1,
+            kills: 1,
+            short: window,
+            medium: window,
+            long: window,
+            cycle: window,
+            burst: window,
+            rest: Duration::ZERO,
+            divisor: 50,
+        }
     };
 
     /// For figures that are published.
@@ -90,6 +101,7 @@ impl Effort {
             long: Window::new(1_000, 10_000),
             // A new cluster fills its history until its second snapshot, and its log grows until the fourth. Later cycles are alike.
             cycle: Window { warm_up_ms: 0, length_ms: 1_000, after_snapshots: Some(4) },
+            burst: Window::new(0, 15_000),
             rest: Duration::from_secs(15),
             divisor: 1,
         }

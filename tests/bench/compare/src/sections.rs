@@ -127,6 +127,7 @@ fn writes(section: &Section) -> Vec<Block> {
     blocks.extend(snapshot_share(section, SATURATED));
     blocks.extend(windows(section));
     blocks.extend(ceiling(section));
+    blocks.extend(burst(section, SATURATED));
     blocks
 }
 
@@ -141,7 +142,23 @@ fn large_values(section: &Section) -> Vec<Block> {
 
     let mut blocks = vec![table("writes", section, &rows.map(|row| row.at(BUSY)))];
     blocks.extend(snapshot_share(section, BUSY));
+    blocks.extend(burst(section, BUSY));
     blocks
+}
+
+fn burst(section: &Section, at: u64) -> Vec<Block> {
+    let Some(length_ms) = section.median(System::Raftd.name(), at, "burst.measured_ms") else { return Vec::new() };
+    let method = format!(
+        "A burst is the first {:.0} s of the same load on a new cluster. raftd's log has no files to reuse yet, so it prepares new ones.",
+        length_ms / 1e3
+    );
+
+    let rows = [
+        Row::new("per second", "burst.ops_per_s", Unit::WHOLE),
+        Row::new("p99, ms", "burst.p99_us", Unit::THOUSANDS),
+        Row::new("bytes to disk per write", "burst.servers.disk_bytes_per_op", Unit::WHOLE),
+    ];
+    vec![Block::Text(method), table("writes in a burst", section, &rows.map(|row| row.at(at)))]
 }
 
 fn snapshot_share(section: &Section, at: u64) -> Option<Block> {
