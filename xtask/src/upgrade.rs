@@ -38,6 +38,9 @@ pub(crate) struct Arguments {
     /// The earlier release: a version or a commit, which is built once, or a folder with its raftd and raftctl [default: each in tests/compat/releases]
     #[arg(long, value_name = "VERSION|COMMIT|DIR")]
     from: Option<String>,
+    /// Upgrade only from so many of the latest releases
+    #[arg(long, value_name = "N", conflicts_with = "from", value_parser = raftd_local::numbers::within(1..=usize::MAX))]
+    latest: Option<usize>,
     /// Instead of upgrading, add the release to tests/compat/releases, for the tests of all later ones
     #[arg(long, requires = "from")]
     record: bool,
@@ -61,7 +64,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
         Some(from) => vec![from.clone()],
         None => recorded_releases()?.into_iter().map(|release| release.version).collect(),
     };
-    for from in releases {
+    let left_out = arguments.latest.map_or(0, |count| releases.len().saturating_sub(count));
+
+    for from in releases.into_iter().skip(left_out) {
         eprintln!("==> upgrade from {from}");
         let code = upgrade(&from)?;
         if code != ExitCode::SUCCESS {
