@@ -6,15 +6,15 @@
 mod corpus_file;
 
 use std::path::Path;
-use std::process::{Command, ExitCode, Stdio};
+use std::process::{ExitCode, Stdio};
 
 use anyhow::{Context, Result, bail};
-use raftd_local::cargo::{target_directory, workspace_root};
+use raftd_local::cargo::{cargo, target_directory, workspace_root};
 
 /// The crate of cargo-fuzz with the targets.
 const FUZZ_DIRECTORY: &str = "tests/fuzz/fuzz";
 const CORPORA: &str = "tests/fuzz/corpus";
-/// The exit status if a tool is not installed.
+/// The exit status if cargo-fuzz is not installed.
 const MISSING_TOOL: u8 = 3;
 /// An input that takes longer than this, in seconds, fails.
 const INPUT_TIMEOUT_S: u64 = 10;
@@ -26,45 +26,36 @@ pub(crate) struct Arguments {
     /// Minutes per target
     #[arg(long, value_name = "M", default_value_t = 30, value_parser = raftd_local::numbers::within(1..=u64::MAX))]
     minutes: u64,
+    /// Seconds per target, for a short run
+    #[arg(long, value_name = "S", conflicts_with = "minutes", value_parser = raftd_local::numbers::within(1..=u64::MAX))]
+    seconds: Option<u64>,
 }
 
-/// The tools that the workspace does not need otherwise: a command that shows whether each is installed, and one that installs it.
-const TOOLS: [(&str, &[&str], &str); 2] = [
-    ("a nightly toolchain", &["rustc", "--version"], "rustup toolchain install nightly"),
-    ("cargo-fuzz", &["cargo", "fuzz", "--version"], "cargo install cargo-fuzz"),
-];
-
-/// Runs the targets until an input fails. Exit status: 0 none failed, 1 one failed, 3 a tool is not installed.
+/// Runs the targets until an input fails. Exit status: 0 none failed, 1 one failed, 3 cargo-fuzz is not installed.
 ///
 /// # Errors
 /// If the target is unknown, or a program cannot be run.
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
-    for (name, check, installation) in TOOLS {
-        let checked = nightly().args(check).stdout(Stdio::null()).stderr(Stdio::null()).status();
-        if !checked.is_ok_and(|status| status.success()) {
-            eprintln!("error: fuzzing needs {name}; install it with `{installation}`");
-            return Ok(ExitCode::from(MISSING_TOOL));
-        }
+    let checked = cargo().args(["fuzz", "--version"]).stdout(Stdio::null()).stderr(Stdio::null()).status();
+    if !checked.is_ok_and(|status| status.success()) {
+        eprintln!("error: fuzzing needs cargo-fuzz; install it with `cargo install cargo-fuzz`");
+        return Ok(ExitCode::from(MISSING_TOOL));
     }
+
     let all = targets()?;
     let chosen = match &arguments.target {
         Some(name) if !all.contains(name) => bail!("unknown target {name}; the targets are {}", all.join(", ")),
         Some(name) => vec![name.clone()],
         None => all,
     };
+
+    let seconds = arguments.seconds.unwrap_or(arguments.minutes.saturating_mul(60));
     for target in chosen {
-        if !fuzz(&target, arguments.minutes)? {
+        if !fuzz(&target, seconds)? {
             return Ok(ExitCode::FAILURE);
         }
     }
     Ok(ExitCode::SUCCESS)
-}
-
-/// A command under the nightly toolchain.
-fn nightly() -> Command {
-    let mut command = Command::new("rustup");
-    command.args(["run", "nightly"]).env_remove("CARGO").current_dir(workspace_root());
-    command
 }
 
 /// The names of all targets; each has a corpus.
@@ -79,7 +70,7 @@ fn targets() -> Result<Vec<String>> {
 }
 
 /// Runs one target. Returns whether no input failed.
-fn fuzz(target: &str, minutes: u64) -> Result<bool> {
+fn fuzz(target: &str, seconds: u64) -> Result<bool> {
     let directory = target_directory()?.join("fuzz");
     let (corpus, found) = (directory.join("corpus").join(target), directory.join("found").join(target));
     for folder in [&corpus, &found] {
@@ -87,16 +78,18 @@ fn fuzz(target: &str, minutes: u64) -> Result<bool> {
     }
     unpack(target, &corpus)?;
 
-    eprintln!("{target}: {minutes} minutes");
-    // Without a sanitizer it runs several times as many inputs. All but Lua is safe Rust, and Lua checks the use of its API.
-    let mut command = nightly();
-    command.args(["cargo", "fuzz", "run", "--fuzz-dir", FUZZ_DIRECTORY, "--sanitizer", "none", "--target-dir"]);
+    eprintln!("{target}: {seconds} s");
+    // Without a sanitizer it needs no nightly compiler, and runs several times as many inputs. All but Lua is safe Rust, and Lua
+    // checks the use of its API.
+    let mut command = cargo();
+    command.args(["fuzz", "run", "--fuzz-dir", FUZZ_DIRECTORY, "--sanitizer", "none", "--target-dir"]);
     command.env("FUZZ_TARGET", target);
     command.arg(&directory).arg("any").arg(&corpus);
     command.args(["--", "-print_final_stats=1", "-rss_limit_mb=1024"]);
-    command.arg(format!("-timeout={INPUT_TIMEOUT_S}")).arg(format!("-max_total_time={}", minutes * 60));
+    command.arg(format!("-timeout={INPUT_TIMEOUT_S}")).arg(format!("-max_total_time={seconds}"));
     command.arg(format!("-artifact_prefix={}/", found.display()));
-    let status = command.status().context("cannot run rustup")?;
+
+    let status = command.status().context("cannot run cargo")?;
     if !status.success() {
         eprintln!("{target} failed; the input is in {}", found.display());
         eprintln!("after `xxd -p -c 0 INPUT >> {CORPORA}/{target}.hex`, `cargo test -p raftd-fuzz` runs it");

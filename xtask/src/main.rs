@@ -48,7 +48,7 @@ enum Task {
     Disks(sim::Forwarded),
     /// Upgrade a cluster of each earlier release node by node, under load
     Upgrade(upgrade::Arguments),
-    /// Fuzz everything that reads untrusted bytes; needs nightly and cargo-fuzz
+    /// Fuzz everything that reads untrusted bytes; needs cargo-fuzz
     Fuzz(fuzz::Arguments),
     /// Measure raftd, and etcd for comparison, under the same load
     Bench(sim::Forwarded),
