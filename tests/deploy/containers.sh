@@ -2,14 +2,25 @@
 # Builds the image with Podman, and then runs the compose file and the chart side by side. `containers.sh compose` and
 # `containers.sh chart` run one of them with the last image. It contacts no registry, and keeps its images in target/containers.
 #
-# It needs root, 16 GiB of memory and 50 GiB of disk; Debian's podman, podman-compose, runc, netavark, aardvark-dns, iptables and
-# mmdebstrap; and helm, kubectl, kube-apiserver, kube-controller-manager, redis-cli, etcdctl, curl, openssl and ip.
+# It needs 50 GiB of disk, and what `check_machine` names. `.ci/run long` installs the programs.
 set -euo pipefail
 
 REPOSITORY=$(realpath "$(dirname "$0")/../..")
 STORE=$REPOSITORY/target/containers
 IMAGE=$(sed -n 's/^image: //p' "$REPOSITORY/docs/deploy/chart/values.yaml")
 export REPOSITORY IMAGE
+
+# Exits with status 3 if this machine cannot run the test.
+check_machine() {
+    lacks() { echo "this test needs $1" >&2 && exit 3; }
+
+    unshare --net --pid --mount-proc --fork true || lacks root
+    [ "$(awk '/^MemTotal:/ { print $2 }' /proc/meminfo)" -gt 16000000 ] || lacks "16 GiB of memory"
+    for program in podman podman-compose runc iptables mmdebstrap /usr/lib/podman/{netavark,aardvark-dns} \
+        helm kubectl kube-apiserver kube-controller-manager redis-cli etcdctl curl openssl ip; do
+        command -v "$program" > /dev/null || lacks "$program"
+    done
+}
 
 # base_system NAME FLAG..: a minimal Debian from this machine's mirror.
 base_system() {
@@ -22,6 +33,7 @@ base_system() {
 
 # In namespaces of its own, containers can have their real names and ports, and no process outlives this one.
 if [ $$ != 1 ]; then
+    check_machine
     mkdir -p "$STORE/tmp"
     base_system run
     base_system build --include=gcc,libc6-dev,ca-certificates

@@ -23,6 +23,9 @@ use self::table::{Outcome, Table};
 use self::tiers::Tier;
 use crate::program::exit_code;
 
+/// The exit status with which a step says that this machine cannot run it.
+const UNSUPPORTED: i32 = 3;
+
 #[derive(clap::Args)]
 pub(crate) struct Arguments {
     #[arg(value_enum, default_value_t = Tier::Full)]
@@ -105,7 +108,7 @@ impl Gate {
     fn begin(&mut self, step: &Step) -> Result<()> {
         if let Some(program) = step.need.filter(|program| !is_installed(program)) {
             let skip = Skip { need: program.into(), test: step.name.into(), reason: skips::NOT_INSTALLED.into() };
-            self.table.add(step.name, Duration::ZERO, Outcome::Skipped);
+            self.table.add(step.name, Duration::ZERO, Outcome::Skipped(program));
             return Ok(skip.append_to(&self.record)?);
         }
 
@@ -139,8 +142,8 @@ impl Gate {
 fn outcome(step: &Step, status: ExitStatus) -> Outcome {
     if status.success() {
         Outcome::Passed
-    } else if step.skip_status.is_some_and(|skip| status.code() == Some(skip)) {
-        Outcome::Skipped
+    } else if let Some(need) = step.checked_need.filter(|_| status.code() == Some(UNSUPPORTED)) {
+        Outcome::Skipped(need)
     } else {
         Outcome::Failed(status)
     }

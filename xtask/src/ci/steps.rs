@@ -18,8 +18,8 @@ pub(super) struct Step {
     variables: &'static str,
     /// The program without which it is skipped.
     pub(super) need: Option<&'static str>,
-    /// The exit status with which it says that this machine cannot run it.
-    pub(super) skip_status: Option<i32>,
+    /// What it needs of the machine, and checks itself.
+    pub(super) checked_need: Option<&'static str>,
     /// Whether it runs beside the next steps at the lowest priority, and so takes the time in which tests wait for their servers.
     pub(super) is_background: bool,
     /// The step whose result it needs. That runs too if only this one is chosen, and has ended before this one begins.
@@ -59,7 +59,7 @@ impl Step {
             | Action::Xtask(_)
             | Action::Script(_) => None,
         };
-        Self { name, action, variables: "", need, skip_status: None, is_background: false, after: None }
+        Self { name, action, variables: "", need, checked_need: None, is_background: false, after: None }
     }
 
     pub(super) const fn with(self, variables: &'static str) -> Self {
@@ -70,8 +70,8 @@ impl Step {
         Self { need: Some(program), ..self }
     }
 
-    pub(super) const fn skipped_at(self, status: i32) -> Self {
-        Self { skip_status: Some(status), ..self }
+    pub(super) const fn checking_for(self, need: &'static str) -> Self {
+        Self { checked_need: Some(need), ..self }
     }
 
     pub(super) const fn in_background(self) -> Self {

@@ -7,7 +7,8 @@ use std::time::Duration;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Outcome {
     Passed,
-    Skipped,
+    /// This machine lacks what is named.
+    Skipped(&'static str),
     Failed(ExitStatus),
 }
 
@@ -37,7 +38,7 @@ impl fmt::Display for Table {
             write!(f, "{:>6} s  {name:<34}", time.as_secs())?;
             match outcome {
                 Outcome::Passed => writeln!(f, "passed")?,
-                Outcome::Skipped => writeln!(f, "skipped")?,
+                Outcome::Skipped(need) => writeln!(f, "skipped: it needs {need}")?,
                 Outcome::Failed(status) => writeln!(f, "FAILED, {status}")?,
             }
         }
@@ -58,11 +59,14 @@ mod tests {
         let status = ExitStatus::from_raw(3 << 8);
         let mut table = Table::default();
         table.add("mutants", Duration::from_secs(60), Outcome::Failed(status));
-        table.add("fuzzing", Duration::ZERO, Outcome::Skipped);
+        table.add("fuzzing", Duration::ZERO, Outcome::Skipped("root"));
         table.add("upgrades", Duration::from_secs(30), Outcome::Passed);
 
         assert_eq!(table.first_failure(), Some(status));
         let words = table.to_string().split_whitespace().collect::<Vec<_>>().join(" ");
-        assert_eq!(words, "60 s mutants FAILED, exit status: 3 0 s fuzzing skipped 30 s upgrades passed 90 s in all");
+        assert_eq!(
+            words,
+            "60 s mutants FAILED, exit status: 3 0 s fuzzing skipped: it needs root 30 s upgrades passed 90 s in all"
+        );
     }
 }

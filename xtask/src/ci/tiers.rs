@@ -25,9 +25,6 @@ impl Tier {
     }
 }
 
-/// The exit status of `fuzz` and `disks` on a machine that lacks what they need.
-const UNSUPPORTED: i32 = 3;
-
 const FORMAT: Step = Step::new("format", Cargo("fmt --all --check"));
 const LINTS: Step = Step::new(
     "lints",
@@ -88,12 +85,12 @@ const LONG: &[Step] = &[
         Cargo("test-slow -- life:: archive:: archive_faults:: etcd_locks_under_faults:: durability::"),
     )
     .with("LIFE_SEEDS=1..3 LEADER_KILLS=20 ARCHIVE_SEEDS=3 LOCK_ROUNDS=20 DURABILITY_LINES=30000"),
-    Step::new("power cuts", Xtask("disks power-cuts --cuts 20")).skipped_at(UNSUPPORTED),
-    Step::new("flipped bits", Xtask("disks flips --flips 100")).skipped_at(UNSUPPORTED),
-    Step::new("failing syncs", Xtask("disks fsync-errors --errors 5")).skipped_at(UNSUPPORTED),
-    Step::new("upgrades", Xtask("upgrade")),
+    Step::new("power cuts", Xtask("disks power-cuts --cuts 20")).checking_for("root and loop devices"),
+    Step::new("flipped bits", Xtask("disks flips --flips 100")),
+    Step::new("failing syncs", Xtask("disks fsync-errors --errors 5")).checking_for("strace and ptrace"),
+    Step::new("upgrades", Xtask("upgrade --latest 2")),
     Step::new("mutants", Xtask("sim --mutants --sample 10")),
-    Step::new("fuzzing", Xtask("fuzz --minutes 1")).skipped_at(UNSUPPORTED),
+    Step::new("fuzzing", Xtask("fuzz --seconds 10")).needing("cargo-fuzz"),
     Step::new("forms for macOS", Cargo("test --workspace --features portable --test e2e")),
     PAGE_TOOLS,
     Step::new("build of the playground", BuildPlayground),
@@ -104,7 +101,9 @@ const LONG: &[Step] = &[
     .after("build of the playground"),
     Step::new("library in another project", Script("tests/deploy/library.sh")),
     Step::new("installation from git", Script("tests/deploy/install.sh")),
-    Step::new("containers", Script("tests/deploy/containers.sh")).needing("podman"),
+    Step::new("containers", Script("tests/deploy/containers.sh"))
+        .with("SECONDS_AT_LIMIT=30")
+        .checking_for("root, podman, the programs of Kubernetes and 16 GiB of memory"),
     Step::new("benchmark", Xtask("bench --quick --only put,failover")),
     Step::new("other benchmarks", Cargo("test --workspace --bench * --no-fail-fast")),
 ];
