@@ -21,6 +21,8 @@ pub(super) struct Generator {
     random: Pcg64,
     keys: Vec<Bytes>,
     writes: Writes,
+    /// The revisions in which a transaction may have put a key that it had deleted.
+    revivals: Vec<i64>,
 }
 
 /// What the operations of the transaction under construction may have done so far, whichever branches run.
@@ -47,7 +49,7 @@ impl Generator {
     /// Creates a generator whose keys start with `prefix`, except the one that stands for the open end of a range.
     pub(super) fn new(seed: u64, prefix: &[u8]) -> Self {
         let keys = KEYS.map(|key| if key == ALL { ALL } else { [prefix, key].concat().into() }).into();
-        Self { revision: 1, random: Pcg64::new(seed.into(), 0), keys, writes: Writes::default() }
+        Self { revision: 1, random: Pcg64::new(seed.into(), 0), keys, writes: Writes::default(), revivals: Vec::new() }
     }
 
     pub(super) fn below(&mut self, end: i64) -> i64 {
@@ -65,6 +67,15 @@ impl Generator {
     /// A revision, which may be compacted, in the future, or negative.
     pub(super) fn recent(&mut self) -> i64 {
         if self.chance(30) { -self.below(3) } else { self.revision + 2 - self.below(60) }
+    }
+
+    /// The same for a compaction. etcd crashes after one at a revival, so `overlaps` tests that with raftd alone.
+    pub(super) fn compaction(&mut self) -> i64 {
+        let mut revision = self.recent();
+        while self.revivals.contains(&revision) {
+            revision += 1;
+        }
+        revision
     }
 
     pub(super) fn range(&mut self) -> RangeRequest {
@@ -105,12 +116,18 @@ impl Generator {
 
     pub(super) fn txn(&mut self) -> TxnRequest {
         let mut txn = self.nested_txn(2);
+        let writes = std::mem::take(&mut self.writes);
+
         // If a transaction only creates a key and deletes it again, etcd has a new revision and raftd has none. `overlaps` tests
         // that. Here a further put keeps the revisions of both in step.
-        if std::mem::take(&mut self.writes).has_deleted_a_put {
+        if writes.has_deleted_a_put {
             for branch in [&mut txn.success, &mut txn.failure] {
                 branch.push(put_op(put_of(AFTER_ALL_KEYS, "")));
             }
+        }
+
+        if writes.deleted_from.is_some() && !writes.put_keys.is_empty() {
+            self.revivals.push(self.revision + 1);
         }
         txn
     }

@@ -71,3 +71,17 @@ async fn a_put_cannot_keep_the_value_of_a_key_that_its_transaction_has_deleted()
     assert_eq!(pair.range(read_prefix()).await.unwrap().count, 1);
     pair.assert_no_difference();
 }
+
+/// etcd would keep the deletion and discard the put, and crash at the next read. So only raftd is compacted.
+#[tokio::test]
+async fn a_key_that_is_deleted_and_put_again_survives_a_compaction_at_that_revision() {
+    let Some(mut pair) = Pair::start(Version::V3_5).await else { return };
+    pair.put(put_of(key(1), "old")).await.unwrap();
+    pair.txn(txn_of([open_ended_deletion(), put_op(put_of(key(1), "new"))])).await.unwrap();
+
+    let compaction = CompactionRequest { revision: pair.revision, physical: true };
+    pair.raftd.call::<HeaderResponse>(Protocol::Grpc, Method::Compact, &compaction).await.unwrap();
+
+    assert_eq!(pair.range(read_prefix()).await.unwrap().count, 1);
+    pair.assert_no_difference();
+}

@@ -67,7 +67,7 @@ async fn run(version: Version, rounds: Rounds) {
             }
         }
         // A revision that is compacted already, or in the future, must get the same error.
-        let _ = pair.compact(generator.recent()).await;
+        let _ = pair.compact(generator.compaction()).await;
         pair.assert_no_difference();
     }
     eprintln!("{succeeded} equal responses, {failed} equal errors, {events} equal events, {} revisions", pair.revision);

@@ -72,9 +72,10 @@ fn the_excess_is_refused_and_the_others_are_served() {
 
             scope.spawn(|| done(&ctl.clone().with("--timeout", "8s"), &format!("import file {}", file.display())));
 
+            // With the usual timeout it could be served each time, since large writes have a share of their own.
             let large = format!(r#"{{"key":"aw==","value":"{}"}}"#, "dnZ2".repeat(VALUE_BYTES));
-            let (_, body) =
-                until(|| post(&endpoint(1), "/v3/kv/put", &[], &large).unwrap(), |(status, _)| *status == 429);
+            let put_hastily = || post(&endpoint(1), "/v3/kv/put", &["Grpc-Timeout: 500m"], &large).unwrap();
+            let (_, body) = until(put_hastily, |(status, _)| *status == 429);
             assert!(body.contains("etcdserver: too many requests"), "{body}");
 
             done(&ctl, "set small 1");
