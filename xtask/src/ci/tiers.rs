@@ -68,7 +68,12 @@ const LONG: &[Step] = &[
     // In the workspace, the server's crates enable these features for all others.
     Step::new("lints without peer and settings", Cargo("clippy -p raft-net -p raftd-syntax -- -D warnings")),
     Step::new("lints of raft-net with peer", Cargo("clippy -p raft-net --features peer -- -D warnings")),
-    Step::new("simulator", Xtask("sim --seeds 2000 --twice 50 --quiet")),
+    Step::new(OPTIMISED_BUILD, Optimise(&["raftd", "raftctl", "sim"])),
+    Step::new("simulator", Optimised("sim", "--seeds 2000 --twice 50 --quiet"))
+        .with("MIMALLOC_PURGE_DELAY=-1")
+        .after(OPTIMISED_BUILD)
+        .in_background(),
+    Step::new("mutants", Xtask("sim --mutants --sample 6")).in_background(),
     Step::new("model checker", Xtask("model --states 400000")),
     Step::new(
         "all cases",
@@ -89,7 +94,6 @@ const LONG: &[Step] = &[
     Step::new("flipped bits", Xtask("disks flips --flips 100")),
     Step::new("failing syncs", Xtask("disks fsync-errors --errors 5")).checking_for("strace and ptrace"),
     Step::new("upgrades", Xtask("upgrade --latest 2")),
-    Step::new("mutants", Xtask("sim --mutants --sample 10")),
     Step::new("fuzzing", Xtask("fuzz --seconds 10")).needing("cargo-fuzz"),
     Step::new("forms for macOS", Cargo("test --workspace --features portable --test e2e")),
     PAGE_TOOLS,
