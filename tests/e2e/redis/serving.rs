@@ -3,6 +3,7 @@
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpStream};
 
+use raftd_local::IS_PORTABLE;
 use raftd_tests::http::scrape;
 use raftd_tests::{Cluster, Redis};
 use serde_json::json;
@@ -66,7 +67,11 @@ fn a_bulk_load_waits_in_its_own_socket() {
     const REQUESTS: usize = 1_000;
     let cluster = Cluster::start_with(3, &STEADY);
     let (leader, follower) = roles(&cluster);
-    for address in [leader, follower].map(|id| cluster.address(id)) {
+
+    // Where TCP does not tell its round trip, a follower takes a busy leader for a distant one, and widens the window.
+    let near_nodes = if IS_PORTABLE { &[leader][..] } else { &[leader, follower] };
+
+    for address in near_nodes.iter().map(|id| cluster.address(*id)) {
         let mut loader = Redis::ready(&address);
         // Each reply tells how much input waited at the executor. The first request is slow, so that the others pile up.
         loader.send(&["EVAL", "for _ = 1, 1000000 do end", "0"]).unwrap();
