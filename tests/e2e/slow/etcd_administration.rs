@@ -14,21 +14,30 @@ fn unstarted(members: Vec<Member>) -> Vec<Member> {
     members.into_iter().filter(|member| member.name.is_empty()).map(|member| Member { id: 0, ..member }).collect()
 }
 
+/// etcd 3.5 answers a change of members before its Raft layer knows that the change is applied. A second change that arrives in
+/// between is dropped, and never answered. A write is applied only after that moment.
+async fn wait_for_last_change(client: &Client) {
+    put(client, "ready", "1").await;
+}
+
 /// Nothing listens at `urls`.
 async fn transcript(client: &Client, urls: &[String; 2]) -> Vec<String> {
-    put(client, "ready", "1").await;
+    wait_for_last_change(client).await;
     let own = client.call::<MemberListResponse>(Method::MemberList, &Empty {}).await.unwrap().members.remove(0);
     let add = async |peer_urls: &[String]| {
         let request = MemberAddRequest { peer_urls: peer_urls.to_vec(), is_learner: true };
+        wait_for_last_change(client).await;
         client.call::<MemberAddResponse>(Method::MemberAdd, &request).await
     };
     let added = add(&urls[..1]).await.unwrap();
     let id = added.member.as_ref().unwrap().id;
     let mut lines = vec![format!("{:?} {:?}", unstarted(added.member.into_iter().collect()), unstarted(added.members))];
+
     // For exactly the same URLs, etcd has one of two errors, as its IDs depend on the second in which they are made.
     for peer_urls in [&urls[..], &own.peer_urls, &[], &["db:1".to_owned()]] {
         lines.push(format!("add: {:?}", add(peer_urls).await.map(drop)));
     }
+
     for (method, id, peer_urls) in [
         (Method::MemberPromote, id, &[][..]),
         (Method::MemberPromote, own.id, &[]),
@@ -40,10 +49,12 @@ async fn transcript(client: &Client, urls: &[String; 2]) -> Vec<String> {
         (Method::MemberRemove, id, &[]),
         (Method::MemberRemove, id, &[]),
     ] {
+        wait_for_last_change(client).await;
         let response =
             client.call::<MemberListResponse>(method, &MemberRequest { id, peer_urls: peer_urls.to_vec() }).await;
         lines.push(format!("{method:?}: {:?}", response.map(|response| unstarted(response.members))));
     }
+
     use alarm_action::{ACTIVATE, DEACTIVATE, GET};
     for action in [GET, ACTIVATE, ACTIVATE, GET, DEACTIVATE, DEACTIVATE, GET] {
         let request = AlarmChange { action, member_id: 123, alarm: alarm_type::NOSPACE };
