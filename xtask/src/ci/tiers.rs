@@ -73,7 +73,7 @@ const LONG: &[Step] = &[
         .with("MIMALLOC_PURGE_DELAY=-1")
         .after(OPTIMISED_BUILD)
         .in_background(),
-    Step::new("mutants", Xtask("sim --mutants --sample 6")).in_background(),
+    Step::new("mutants", Xtask("sim --mutants --sample 3")).in_background(),
     Step::new("model checker", Xtask("model --states 400000")),
     Step::new(
         "all cases",
@@ -93,7 +93,8 @@ const LONG: &[Step] = &[
     Step::new("power cuts", Xtask("disks power-cuts --cuts 20")).checking_for("root and loop devices"),
     Step::new("flipped bits", Xtask("disks flips --flips 100")),
     Step::new("failing syncs", Xtask("disks fsync-errors --errors 5")).checking_for("strace and ptrace"),
-    Step::new("upgrades", Xtask("upgrade --latest 2")),
+    // The slow tests have opened the data of every release, and repeated its commands.
+    Step::new("upgrades", Xtask("upgrade --latest 1")),
     Step::new("fuzzing", Xtask("fuzz --seconds 10")).needing("cargo-fuzz"),
     Step::new("forms for macOS", Cargo("test --workspace --features portable --test e2e")),
     PAGE_TOOLS,

@@ -50,7 +50,7 @@ use clap::{Parser, ValueEnum};
 use measure::{Bench, Effort};
 use nodes::Nodes;
 use part::Part;
-use raftd_local::cargo::{Built, Profile, build_programs, target_directory, workspace_root};
+use raftd_local::cargo::{Built, Profile, build, build_programs, optimised_build, target_directory, workspace_root};
 use raftd_local::shipped::{self, LOADER, PROGRAMS};
 use results::{Point, Results, Section};
 use setting::Setting;
@@ -72,7 +72,7 @@ struct Arguments {
     /// Number of rounds; in each, every system is measured once
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = raftd_local::numbers::within(1..=20_u64))]
     rounds: u64,
-    /// Measure one short round of a plain release build, as a check; the page goes to target/bench
+    /// Measure one short round of the programs of the slow tests, as a check; the page goes to target/bench
     #[arg(long)]
     quick: bool,
     /// Measure the raftd and raftctl in this directory, which must be of the present commit; raftd-load is built unless it is there too
@@ -154,12 +154,14 @@ fn measure(arguments: &Arguments, folder: &Path, mut keep: impl FnMut(Part, Sect
 
     let directory = match &arguments.programs {
         Some(directory) => directory.clone(),
-        None if arguments.quick => build_programs(&PROGRAMS, Profile::Release)?.find("raftd")?.with_file_name(""),
+        None if arguments.quick => build(&mut optimised_build(&PROGRAMS))?.find("raftd")?.with_file_name(""),
         None => shipped::build_shipped()?,
     };
     let built = Built::in_directory(&directory, &PROGRAMS)?;
+
+    let loader_profile = if arguments.quick { Profile::Test } else { Profile::Release };
     let given_loader = arguments.programs.as_ref().and_then(|given| Built::in_directory(given, &[LOADER]).ok());
-    let loader = given_loader.map_or_else(|| build_programs(&[LOADER], Profile::Release), Ok)?.find(LOADER)?;
+    let loader = given_loader.map_or_else(|| build_programs(&[LOADER], loader_profile), Ok)?.find(LOADER)?;
 
     // raftd goes last, because it takes a snapshot some seconds after it was filled, which would disturb the next system.
     let systems = arguments.against.iter().copied().chain([System::Raftd]);
