@@ -110,7 +110,8 @@ const LONG: &[Step] = &[
         .with("SECONDS_AT_LIMIT=30")
         .checking_for("root, podman, the programs of Kubernetes and 16 GiB of memory"),
     Step::new("benchmark", Xtask("bench --quick --only put,failover")),
-    Step::new("other benchmarks", Cargo("test --workspace --bench * --no-fail-fast")),
+    // With optimised servers, because an unoptimised one needs some 40 MiB more, and can exceed a small memory budget.
+    Step::new("other benchmarks", Cargo("test --workspace --features raftd-tests/slow --bench * --no-fail-fast")),
 ];
 
 #[cfg(test)]
