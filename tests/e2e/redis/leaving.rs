@@ -161,6 +161,34 @@ fn a_single_node_runs_in_order_all_that_it_has_received_during_a_pause() {
     assert_eq!(get(&address, "/kv/old").unwrap(), (200, "new".to_owned()));
 }
 
+#[test]
+fn a_single_node_runs_all_of_a_pipeline_that_has_timed_out_before_the_next_write() {
+    let mut cluster = Cluster::start(1);
+    let address = cluster.address(1);
+
+    // The pipeline takes several rounds of the executor, between which other clients have their turn.
+    let overwrite = || {
+        let mut pooled = Redis::ready(&address);
+        let mut timed_out = TcpStream::connect(&address).unwrap();
+        timed_out.write_all(b"PING\r\n").unwrap();
+        timed_out.peek(&mut [0]).unwrap();
+
+        cluster.node(1).pause();
+        timed_out.write_all(SET.repeat(300).as_bytes()).unwrap();
+        timed_out.shutdown(Shutdown::Write).unwrap();
+        prolong_pause();
+        pooled.send(&["SET", "old", "new"]).unwrap();
+        cluster.node(1).resume();
+
+        assert_eq!(reply_on(timed_out).matches("+OK").count(), 300);
+        assert_eq!(pooled.receive().unwrap(), "OK");
+        pooled.ask("GET old")
+    };
+
+    // On a busy machine, an unoptimised server may need longer than the head start lasts.
+    until(overwrite, |value| value == "new");
+}
+
 /// An unread reply turns a close into a reset, which also fails the node's next reply.
 #[test]
 fn all_writes_run_of_a_client_that_closes_without_reading() {
