@@ -152,6 +152,11 @@ impl Connection {
         if self.is_relayed && limits.kind == Kind::Write {
             request.withdraw_if_dropped(origin);
         }
+
+        // A gateway's node has not vanished, however long a probe waits behind other writes.
+        if self.is_relayed && limits.is_lengthy {
+            limits.until = limits.deadline;
+        }
         self.wait_for(&mut receiver, upload_end, limits).await
     }
 

@@ -106,6 +106,18 @@ async fn a_gateway_has_no_slots_for_writes_and_withdraws_those_that_are_dropped(
 }
 
 #[tokio::test]
+async fn a_gateway_does_not_send_a_write_again_because_its_node_is_slow_to_read() {
+    let server = Cluster::new(1).server(1).await;
+    let client = relayed(&server);
+    client.set("connected", "").await.unwrap();
+
+    // A second attempt would be answered.
+    server.script([Reaction::BeSilent]);
+    let error = client.within(Duration::from_secs(4)).set("k", "v").await.unwrap_err();
+    assert_eq!((error.kind(), error.maybe_applied()), (ErrorKind::Timeout, true));
+}
+
+#[tokio::test]
 async fn a_settling_client_learns_the_outcome_of_a_write_after_its_deadline() {
     let cluster = Cluster::new(1);
     let server = cluster.server(1).await;
