@@ -8,7 +8,7 @@ use rustix::process::Signal;
 
 use crate::measure::Bench;
 use crate::nodes::Nodes;
-use crate::results::Point;
+use crate::results::{Figures, Point};
 use crate::system::{System, Tuning};
 use crate::table::whole_number;
 
@@ -110,33 +110,40 @@ impl Followers {
 }
 
 impl Bench {
-    /// Measures a curve, each step once and on a new cluster.
+    /// Measures a curve. Its steps take turns, so that a slow minute of the machine does not count against one of them.
     pub(crate) fn curve(&self, curve: &Curve) -> Result<Vec<Point>> {
-        let programs = self.programs_of(System::Raftd)?;
         let mut points = Vec::new();
-        for &at in curve.steps {
-            let setup = (curve.setup)(at);
-            let mut nodes = Nodes::start(programs, &self.folder, setup.nodes, Tuning::Default)?;
-            let keys = self.keys(setup.keys);
-            let value_bytes = format!("--value-bytes={}", setup.value_bytes);
-            nodes.at_leader(&["fill", &keys, &value_bytes])?;
-            nodes.wait_for_snapshots();
-
-            let leader = nodes.leader()?;
-            let follower = leader % setup.nodes + 1;
-            if setup.followers == Followers::OneDead {
-                nodes.kill(follower)?;
+        for _ in 0..self.effort.rounds {
+            for &at in curve.steps {
+                let figures = self.step((curve.setup)(at))?;
+                points.push(Point::new(System::Raftd, at, figures));
             }
-            let connections = format!("--connections={}", setup.connections);
-            let load = ["--kind=put", &keys, &value_bytes, &connections];
-            let write = || self.effort.medium.measure_at(&nodes, leader, setup.in_flight, &load);
-            let figures = match setup.followers {
-                Followers::Well | Followers::OneDead => write()?,
-                Followers::OneSlow => while_slow(&nodes, follower, write)?,
-            };
-            points.push(Point::new(System::Raftd, at, figures));
         }
         Ok(points)
+    }
+
+    /// Measures one step, on a new cluster.
+    fn step(&self, setup: Setup) -> Result<Figures> {
+        let programs = self.programs_of(System::Raftd)?;
+        let mut nodes = Nodes::start(programs, &self.folder, setup.nodes, Tuning::Default)?;
+        let keys = self.keys(setup.keys);
+        let value_bytes = format!("--value-bytes={}", setup.value_bytes);
+        nodes.at_leader(&["fill", &keys, &value_bytes])?;
+        nodes.wait_for_snapshots();
+
+        let leader = nodes.leader()?;
+        let follower = leader % setup.nodes + 1;
+        if setup.followers == Followers::OneDead {
+            nodes.kill(follower)?;
+        }
+
+        let connections = format!("--connections={}", setup.connections);
+        let load = ["--kind=put", &keys, &value_bytes, &connections];
+        let write = || self.effort.medium.measure_at(&nodes, leader, setup.in_flight, &load);
+        match setup.followers {
+            Followers::Well | Followers::OneDead => write(),
+            Followers::OneSlow => while_slow(&nodes, follower, write),
+        }
     }
 }
 

@@ -94,7 +94,7 @@ const fn method(part: Part) -> &'static str {
         Part::OverloadProtocols => PROTOCOLS_METHOD,
         Part::Reconnect => RECONNECT_METHOD,
         Part::Nodes => {
-            "From here on raftd runs alone, for one round and by default with 256 writes in flight. All members share the cores and the disk."
+            "From here on raftd runs alone, by default with 256 writes in flight. All members share the cores and the disk."
         }
         Part::Connections => "Each connection has one request in flight, so every request needs its own system calls.",
         Part::Keys => "The store is filled first, and each write goes to a random key.",
