@@ -175,6 +175,12 @@ impl Executor {
         Round { requests, dispatches: deliveries, logins: std::mem::take(&mut self.logins), closures }
     }
 
+    /// Lets the client whose turn the last round has ended in go first in the next, if `may_go_on` says so.
+    #[doc(hidden)]
+    pub fn keep_turn_if(&mut self, may_go_on: impl FnOnce(ClientId) -> bool) {
+        self.interrupted.take_if(|id| may_go_on(*id));
+    }
+
     fn run_timers(&mut self, now: Duration) {
         self.return_orphans(now);
 

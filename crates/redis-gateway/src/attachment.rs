@@ -10,8 +10,7 @@ use bytes::BytesMut;
 use raft_net::Socket;
 use redis_engine::{ClientId, Clock, Dispatch, Notice, Presence, Reason, Session};
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, ReadBuf};
-use tokio::time::{sleep, timeout_at};
-use tokio_util::task::TaskTracker;
+use tokio::time::sleep;
 
 use crate::acknowledgements::Acknowledgements;
 use crate::clock::SystemClock;
@@ -44,7 +43,6 @@ pub(crate) struct Attachment<'a> {
     pub(crate) mailbox: &'a Mailbox,
     pub(crate) session: Option<&'a RefCell<Session>>,
     pub(crate) presence: &'a RefCell<Presence>,
-    pub(crate) finishing: &'a TaskTracker,
     pub(crate) clock: SystemClock,
 }
 
@@ -111,8 +109,6 @@ impl Attachment<'_> {
                 return Ending::Broken(Some(reason));
             }
 
-            self.yield_to_closed_connections().await;
-
             // Not before the read: a full window must neither hide the end of the input, nor make an early end look like a timeout.
             window.room().await;
             window.spend(input.len());
@@ -132,20 +128,8 @@ impl Attachment<'_> {
         if self.mailbox.window.is_unlimited() { session.check_input() } else { Ok(()) }
     }
 
-    /// After a sole server's pause, a closed connection may hold a pipeline that has timed out, and this one the client's next write.
-    /// The executor would run that write between two parts of the pipeline.
-    async fn yield_to_closed_connections(&self) {
-        if !self.finishing.is_empty()
-            && let Some(until) = self.socket.held_until()
-        {
-            // In a box, or each connection's task would be larger.
-            let _ = Box::pin(timeout_at(until.into(), self.finishing.wait())).await;
-        }
-    }
-
     /// A close becomes a reset if a reply is unread, and some libraries always reset. What the client has sent runs all the same.
     async fn end_input(&self, error: Option<io::Error>, acknowledgements: &Acknowledgements<'_>) -> Ending {
-        let _finishing = self.finishing.token();
         self.presence.borrow_mut().note_end();
 
         let is_reset_deliberate = self.presence.borrow().is_reset_deliberate(self.clock.monotonic());
@@ -270,7 +254,6 @@ mod tests {
             mailbox: &Mailbox::default(),
             session: None,
             presence: &RefCell::default(),
-            finishing: &TaskTracker::new(),
             clock: SystemClock { start: Instant::now() },
         };
         let _ = timeout(LINGER, attachment.serve(&mut &*input, &mut tokio::io::sink(), BytesMut::new())).await;

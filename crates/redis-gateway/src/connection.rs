@@ -10,7 +10,6 @@ use redis_engine::{ClientId, Clock, Contact, InputBudget, Presence, Reason, Sess
 use tokio::io::{AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
-use tokio_util::task::TaskTracker;
 
 use crate::attachment::{Attachment, Ending, LINGER, read_some};
 use crate::clock::SystemClock;
@@ -32,8 +31,6 @@ pub(crate) struct Connections {
     pub(crate) patience: Duration,
     pub(crate) clock: SystemClock,
     pub(crate) contact: RefCell<Contact>,
-    /// The connections whose input has ended, and may not have run yet.
-    pub(crate) finishing: TaskTracker,
 }
 
 /// What stays of a connection from one upstream to the next.
@@ -81,7 +78,7 @@ impl Connections {
     ) {
         let id = self.switch.next_client();
         let mut connection = self.open(stream, id);
-        let mut mailbox = Rc::new(Mailbox::of_client(&guard));
+        let mut mailbox = Rc::new(Mailbox::of_client(&guard, &connection.socket));
 
         if let Some(since) = leaderless_since {
             connection.presence.get_mut().note_waiting(since);
@@ -140,8 +137,7 @@ impl Connections {
         });
         let _ = outlet.upstream.send((id, Event::Opened(opening))).await;
 
-        let Self { ref finishing, clock, .. } = *self;
-        let attachment = Attachment { id, socket, outlet, mailbox, session, presence, finishing, clock };
+        let attachment = Attachment { id, socket, outlet, mailbox, session, presence, clock: self.clock };
         let ending = attachment.serve(reader, writer, unanswered).await;
         let _ = outlet.upstream.send((id, Event::Closed)).await;
         ending

@@ -32,6 +32,8 @@ const DRAIN_ROUND_TRIPS: u32 = 4;
 const HANDOVER_ROUND_TRIPS: u32 = 4 + DRAIN_ROUND_TRIPS;
 /// How often the usage of connections is passed on while it may change.
 const USAGE_INTERVAL: Duration = Duration::from_millis(250);
+/// For how long after a pause no pipeline loses its turn. That is enough for what the sockets have held.
+const IN_ORDER_TIME: Duration = Duration::from_millis(100);
 /// How long it sleeps when nothing is due.
 const IDLE: Duration = Duration::from_secs(3_600);
 
@@ -163,6 +165,7 @@ impl<N: Node> Epoch<N> {
         let mut timer = std::pin::pin!(sleep_until(Instant::now()));
         loop {
             self.executor.step(Event::Reporting(self.node.reporting()));
+            self.keep_order_after_pause();
             let round = self.executor.work();
             self.report_requests();
             self.carry_out(round);
@@ -201,6 +204,14 @@ impl<N: Node> Epoch<N> {
             }
             arrived.drain(..).for_each(|(id, event)| self.handle_event(id, event));
         }
+    }
+
+    /// A pipeline that has waited through a pause may have timed out, and its client's next write must not run in the middle of it.
+    fn keep_order_after_pause(&mut self) {
+        self.executor.keep_turn_if(|id| {
+            let awake = self.connections.get(&id).and_then(|(_, mailbox)| mailbox.time_since_pause());
+            awake.is_some_and(|awake| awake < IN_ORDER_TIME)
+        });
     }
 
     fn follow(&mut self, view: &mut watch::Receiver<View>) {

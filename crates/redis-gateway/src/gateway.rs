@@ -95,10 +95,6 @@ impl Gateway {
 
         let run = move || {
             let switch = Rc::<Switch>::default();
-            // Only a closed tracker reports that it is empty. It still gives out tokens.
-            let finishing = TaskTracker::new();
-            finishing.close();
-
             let shared = Rc::new(Connections {
                 gateway: id,
                 switch: Rc::clone(&switch),
@@ -108,7 +104,6 @@ impl Gateway {
                 patience: node::patience(&node),
                 clock: SystemClock { start: Instant::now() },
                 contact: RefCell::default(),
-                finishing,
             });
             let thread = Thread {
                 node: Rc::new(node),

@@ -6,6 +6,7 @@ use std::rc::{Rc, Weak};
 use std::time::Duration;
 
 use bytes::BytesMut;
+use raft_net::{Socket, WeakSocket};
 use redis_engine::topology::Entrance;
 use redis_engine::{ClientId, Delivery, Dispatch, Ticket, Usage};
 use redis_state::Progress;
@@ -84,6 +85,7 @@ pub(crate) struct Mailbox {
     pub(crate) window: ReadWindow,
     /// Takes the usage, if this is the mailbox of a socket. It must not outlive its connection.
     guard: Option<Weak<dyn ClientGuard>>,
+    socket: WeakSocket,
     /// Its requests and written bytes at earlier executors, and with this one.
     earlier_totals: (u64, u64),
     totals: Cell<(u64, u64)>,
@@ -93,14 +95,20 @@ pub(crate) struct Mailbox {
 }
 
 impl Mailbox {
-    pub(crate) fn of_client(guard: &Rc<dyn ClientGuard>) -> Self {
-        Self { guard: Some(Rc::downgrade(guard)), ..Self::default() }
+    pub(crate) fn of_client(guard: &Rc<dyn ClientGuard>, socket: &Socket) -> Self {
+        Self { guard: Some(Rc::downgrade(guard)), socket: socket.downgrade(), ..Self::default() }
     }
 
     /// An empty one for the same connection at its next upstream.
     pub(crate) fn successor(&self) -> Self {
         let totals = self.totals.get();
-        Self { guard: self.guard.clone(), earlier_totals: totals, totals: Cell::new(totals), ..Self::default() }
+        let (guard, socket) = (self.guard.clone(), self.socket.clone());
+        Self { guard, socket, earlier_totals: totals, totals: Cell::new(totals), ..Self::default() }
+    }
+
+    /// For how long the process has run since it was last paused, if this is the mailbox of a socket.
+    pub(crate) fn time_since_pause(&self) -> Option<Duration> {
+        self.socket.upgrade()?.time_since_pause()
     }
 
     pub(crate) fn add_usage(&self, id: ClientId, mut usage: Usage) {

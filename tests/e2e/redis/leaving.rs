@@ -185,7 +185,7 @@ fn a_single_node_runs_all_of_a_pipeline_that_has_timed_out_before_the_next_write
         pooled.ask("GET old")
     };
 
-    // On a busy machine, an unoptimised server may need longer than the head start lasts.
+    // On a busy machine, an unoptimised server may need longer than it keeps that order.
     until(overwrite, |value| value == "new");
 }
 
