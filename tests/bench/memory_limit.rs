@@ -12,8 +12,8 @@ use anyhow::{Context, Result, ensure};
 use bytes::Bytes;
 use clap::Parser;
 use kv_client::{Client, Consistency, ErrorKind, Get, Keys};
-use raftd_tests::etcd::connect;
 use raftd_tests::{Cluster, bench};
+use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
@@ -163,8 +163,9 @@ async fn read_all(client: Client, address: String, counts: Arc<Counts>) {
     };
     let as_etcd = async || -> Result<usize> {
         let request = etcd_api::RangeRequest { key: "data/".into(), range_end: "data0".into(), ..Default::default() };
-        tokio::net::TcpStream::connect(&address).await?;
-        let found: etcd_api::RangeResponse = connect(&address).await.call(etcd_api::Method::Range, &request).await?;
+        let stream = TcpStream::connect(&address).await?;
+        let client = etcd_api::Client::over(stream, &address, false).await?;
+        let found: etcd_api::RangeResponse = client.call(etcd_api::Method::Range, &request).await?;
         Ok(found.kvs.iter().map(|item| item.value.len()).sum())
     };
     loop {
