@@ -95,6 +95,9 @@ const LONG: &[Step] = &[
     Step::new("failing syncs", Xtask("disks fsync-errors --errors 5")).checking_for("strace and ptrace"),
     // The slow tests have opened the data of every release, and repeated its commands.
     Step::new("upgrades", Xtask("upgrade --latest 1")),
+    Step::new("benchmark", Xtask("bench --quick --only put,failover")),
+    // With optimised servers, because an unoptimised one needs some 40 MiB more, and can exceed a small memory budget.
+    Step::new("other benchmarks", Cargo("test --workspace --features raftd-tests/slow --bench * --no-fail-fast")),
     Step::new("fuzzing", Xtask("fuzz --seconds 10")).needing("cargo-fuzz"),
     Step::new("forms for macOS", Cargo("test --workspace --features portable --test e2e")),
     PAGE_TOOLS,
@@ -109,9 +112,6 @@ const LONG: &[Step] = &[
     Step::new("containers", Script("tests/deploy/containers.sh"))
         .with("SECONDS_AT_LIMIT=30")
         .checking_for("root, podman, the programs of Kubernetes and 16 GiB of memory"),
-    Step::new("benchmark", Xtask("bench --quick --only put,failover")),
-    // With optimised servers, because an unoptimised one needs some 40 MiB more, and can exceed a small memory budget.
-    Step::new("other benchmarks", Cargo("test --workspace --features raftd-tests/slow --bench * --no-fail-fast")),
 ];
 
 #[cfg(test)]
