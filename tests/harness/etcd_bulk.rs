@@ -1,5 +1,4 @@
 //! Calls of the etcd API that write, read and delete many keys, and the parts of transactions. Each call panics if it fails.
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use bytes::Bytes;
 use etcd_api::{

@@ -1,5 +1,4 @@
 //! Common calls of the etcd API. Each panics if it fails.
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use bytes::Bytes;
 use etcd_api::{

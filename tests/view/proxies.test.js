@@ -22,7 +22,7 @@ const SETUPS = [
 /** Reads a stream until its text matches. */
 async function readUntil(stream, pattern) {
   const decoder = new TextDecoder();
-  for (let text = ''; !pattern.test(text); ) {
+  for (let text = ''; !pattern.test(text);) {
     const { done, value } = await stream.read();
     assert.ok(!done, text);
     text += decoder.decode(value);

@@ -53,7 +53,7 @@ function* sentencesOf(student) {
   const { recording, player } = student.cluster.view;
   const { history } = recording;
   player.seek(history.opening);
-  for (let previous = player.t; previous < history.end; ) {
+  for (let previous = player.t; previous < history.end;) {
     player.step(1);
     const stop = player.t;
     for (const t of [previous + student.random() * (stop - previous), stop]) {

@@ -110,7 +110,7 @@ fn count_in(line: &str) -> Result<(String, u64)> {
     Ok((name.to_owned(), total.with_context(|| format!("the summary of {name} has no count"))? / REQUESTS))
 }
 
-/// Its version and its target, such as `1.95.0 x86_64-unknown-linux-gnu`.
+/// Its version and its target, such as `1.100.1 x86_64-unknown-linux-gnu`.
 fn compiler() -> Result<String> {
     let output = Command::new("rustc").arg("-vV").output().context("cannot run rustc")?;
     let text = String::from_utf8_lossy(&output.stdout);

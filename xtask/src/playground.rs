@@ -70,6 +70,8 @@ fn build_module(rustc: &Path, folder: &Path) -> Result<PathBuf> {
     );
     let mut build = cargo();
     build.args(["rustc", "-p", PACKAGE, "--lib", "--crate-type=cdylib", "--profile=playground", "--target", TARGET]);
+    // A compiler that has the target may be older than the default one, as that of `.ci/run` is.
+    build.arg("--ignore-rust-version");
     build.arg("--config").arg(format!("target.{TARGET}.rustflags={}", json!(path_remappings())));
     // The variable would replace those flags, and the one in .cargo/config.toml.
     build.env_remove("RUSTFLAGS").env("RUSTC", rustc).env("CARGO_TARGET_DIR", folder);

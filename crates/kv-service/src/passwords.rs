@@ -12,7 +12,7 @@ use std::fmt;
 
 use argon2::{Algorithm, Argon2, Params, Version};
 use blake2::Blake2sMac256;
-use blake2::digest::Mac;
+use blake2::digest::{KeyInit, Mac};
 use kv_store::Stamp;
 use kv_store::auth::{Password, PasswordHash, Token};
 

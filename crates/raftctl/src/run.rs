@@ -16,7 +16,6 @@ use crate::shell::{caution, repl, script};
 use crate::spec::{Invocation, Mode};
 
 /// The whole of the program `raftctl`. Unlike [`run`], it may start its own executable again, as the guard of a lock's command.
-#[must_use]
 pub fn run_as_program() -> ExitCode {
     let arguments: Vec<OsString> = std::env::args_os().collect();
     match commands::coordination::lock::guard::take_over(&arguments) {

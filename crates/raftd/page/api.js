@@ -72,7 +72,7 @@ export class Api {
   async history(key, limit) {
     /** @type {Change[]} */
     const changes = [];
-    for (let start = ''; ; ) {
+    for (let start = ''; ;) {
       const page = await this.#json(key, `history&limit=${limit - changes.length}${start}`);
       for (const fields of page.changes) {
         const madeAt = fields.age_ms === undefined ? undefined : Date.now() - fields.age_ms;

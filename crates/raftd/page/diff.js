@@ -49,7 +49,7 @@ function align(old, now) {
   }
   /** @type {Line[]} */
   const lines = [];
-  for (let [i, j] = [0, 0]; i < old.length || j < now.length; ) {
+  for (let [i, j] = [0, 0]; i < old.length || j < now.length;) {
     if (old[i] === now[j]) {
       lines.push({ tag: 'span', text: old[i++] });
       j++;

@@ -49,10 +49,10 @@ impl<'a> Change<'a> {
         if old.len() < MIN_SPLICED_BYTES {
             return Self::Put { key, value };
         }
-        let is_equal = |(left, right): &(&[u8], &[u8])| left == right;
-        let front = old.chunks_exact(STEP_BYTES).zip(value.chunks_exact(STEP_BYTES)).take_while(is_equal).count();
+        let is_equal = |(left, right): &(&[u8; STEP_BYTES], &[u8; STEP_BYTES])| left == right;
+        let front = old.as_chunks().0.iter().zip(value.as_chunks().0).take_while(is_equal).count();
         let ((_, old), (_, rest)) = (old.split_at(front * STEP_BYTES), value.split_at(front * STEP_BYTES));
-        let back = old.rchunks_exact(STEP_BYTES).zip(rest.rchunks_exact(STEP_BYTES)).take_while(is_equal).count();
+        let back = old.as_rchunks().1.iter().rev().zip(rest.as_rchunks().1.iter().rev()).take_while(is_equal).count();
         let (middle, _) = rest.split_at(rest.len() - back * STEP_BYTES);
         if front + back == 0 {
             return Self::Put { key, value };

@@ -36,7 +36,7 @@ async fn a_queue_is_drained_in_one_revision_while_a_producer_adds_to_it() {
         fill_prefix(&consumer, KEYS, "v", 0).await;
         let producer = connect(address).await;
         let produce = async {
-            for number in KEYS.. {
+            for number in KEYS..usize::MAX {
                 put(&producer, key(number), "new").await;
             }
         };

@@ -33,7 +33,7 @@ pub fn damage(bytes: &[u8]) {
     static BEFORE: OnceLock<Before> = OnceLock::new();
     let before = BEFORE.get_or_init(Before::make);
     let disk = before.disk.copy();
-    for damage in bytes.chunks_exact(DAMAGE_BYTES).take(MAX_DAMAGES) {
+    for damage in bytes.as_chunks::<DAMAGE_BYTES>().0.iter().take(MAX_DAMAGES) {
         strike(&disk, damage);
     }
     // Without its identity nobody can tell whose directory it is; then it is refused.
@@ -83,7 +83,8 @@ fn strike(disk: &MemDisk, damage: &[u8]) {
         // What belongs elsewhere in the file, or in another one.
         Some(kind @ (3 | 4)) => {
             let from = if kind == 3 { file.clone() } else { disk.contents(&name_at(extra >> 8)).unwrap_or_default() };
-            let from = from.chunks_exact(SECTOR).nth(extra % 256 % (from.len() / SECTOR).max(1)).unwrap_or_default();
+            let (sectors, _) = from.as_chunks::<SECTOR>();
+            let from = sectors.get(extra % 256 % sectors.len().max(1)).into_iter().flatten();
             file.get_mut(sector..).unwrap_or_default().iter_mut().zip(from).for_each(|(to, from)| *to = *from);
         }
         // The file. Who has lost the name of his cluster's record cannot know that there was one.

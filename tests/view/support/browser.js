@@ -153,7 +153,7 @@ export class Reader {
   async readAll() {
     const sentences = [];
     await this.page.locator('#position').press('Home');
-    for (let last; ; ) {
+    for (let last; ;) {
       await this.page.keyboard.press('ArrowRight');
       const [sentence, clock] = [await this.text('#now'), await this.text('#clock')];
       if (clock === last || clock.startsWith('live')) return [...new Set(sentences)];

@@ -406,7 +406,7 @@ impl Run {
     fn transfer(&mut self) {
         let (id, to) = (self.any_node(), self.any_node());
         let id = self.cluster.leader().unwrap_or(id);
-        let to = Some(to).filter(|_| self.below(2) == 0);
+        let to = (self.below(2) == 0).then_some(to);
         self.cluster.step(id, Input::Transfer { to });
     }
 

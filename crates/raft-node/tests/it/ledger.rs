@@ -70,7 +70,7 @@ impl Ledger {
         if self.bug == Bug::SeparateMark {
             self.append()?;
         }
-        self.mark = Some(mark).filter(|_| self.bug != Bug::ForgetsMark);
+        self.mark = (self.bug != Bug::ForgetsMark).then_some(mark);
         self.append()
     }
 

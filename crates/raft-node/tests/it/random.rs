@@ -110,7 +110,8 @@ impl Run {
             let read = self.cluster.read(id);
             self.known_at.insert(read, self.known);
         } else if kind == 4 {
-            let to = Some(self.any_node()).filter(|_| self.below(2) == 0);
+            let node = self.any_node();
+            let to = (self.below(2) == 0).then_some(node);
             self.cluster.transfer(id, to);
         } else {
             let timeout = Duration::from_millis(1 + self.below(2_000));

@@ -54,8 +54,8 @@ pub(crate) fn sized(index: u64, size: usize) -> Entry {
 pub(crate) fn filler(segment_id: u128, sector: usize) -> [u8; SECTOR] {
     let mut generator = rand_pcg::Pcg64::new(segment_id, sector as u128);
     let mut bytes = [0; SECTOR];
-    for word in bytes.chunks_exact_mut(8) {
-        word.copy_from_slice(&rand_core::Rng::next_u64(&mut generator).to_le_bytes());
+    for word in bytes.as_chunks_mut().0 {
+        *word = rand_core::Rng::next_u64(&mut generator).to_le_bytes();
     }
     bytes
 }

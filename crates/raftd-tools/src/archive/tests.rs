@@ -1,4 +1,4 @@
-#![allow(clippy::unwrap_used)]
+#![expect(clippy::single_range_in_vec_init, reason = "each range is one object of the log")]
 
 mod formats;
 mod wrong_clocks;

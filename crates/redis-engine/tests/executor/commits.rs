@@ -86,7 +86,7 @@ impl Node {
             Request::Propose { entry, .. } => self.state.apply(entry),
             Request::Read { .. } => self.state.progress(),
         };
-        self.executor.handle_answer(&request, Some(progress).filter(|_| !is_answer_lost));
+        self.executor.handle_answer(&request, (!is_answer_lost).then_some(progress));
         self.flush();
     }
 

@@ -96,8 +96,8 @@ impl World {
             }
             FaultKind::Wipe => self.inject_wipe(node, &fault),
             FaultKind::Transfer => {
-                let to = Some(choice.index(self.nodes.len())).filter(|_| choice.chance(700));
-                self.request_transfer(node, to, fault.lasts);
+                let to = choice.index(self.nodes.len());
+                self.request_transfer(node, choice.chance(700).then_some(to), fault.lasts);
             }
             FaultKind::Stop => {
                 let node = self.leader().filter(|_| choice.chance(700)).unwrap_or(node);

@@ -112,8 +112,8 @@ fn transfer(condition: Condition) {
     while !expected.is_empty() {
         let count = chunk.len().min(4 * expected.len());
         far.read_exact(&mut chunk[..count]).unwrap();
-        for word in chunk[..count].chunks_exact(4) {
-            assert_eq!(Some(u32::from_be_bytes(word.try_into().unwrap())), expected.next());
+        for word in chunk[..count].as_chunks().0 {
+            assert_eq!(Some(u32::from_be_bytes(*word)), expected.next());
         }
     }
     writer.join().unwrap();

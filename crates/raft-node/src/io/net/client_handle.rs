@@ -46,7 +46,7 @@ impl ClientSlots {
     #[must_use]
     pub fn take(&self) -> Option<ClientSlot> {
         let one_more = |taken| (taken < self.limit).then_some(taken + 1);
-        self.counts.clients.fetch_update(Ordering::Relaxed, Ordering::Relaxed, one_more).ok()?;
+        self.counts.clients.try_update(Ordering::Relaxed, Ordering::Relaxed, one_more).ok()?;
         Some(ClientSlot(Arc::clone(&self.counts)))
     }
 }

@@ -216,7 +216,7 @@ const fn outcome(succeeded: bool) -> &'static str {
 }
 
 fn lines(results: &[Step], last_line: &str, is_terminal: bool) -> Vec<u8> {
-    results.iter().flat_map(|step| step.text(is_terminal)).chain(last_line.bytes()).chain([b'\n']).collect()
+    results.iter().flat_map(|step| step.text(is_terminal)).chain(last_line.bytes()).chain(*b"\n").collect()
 }
 
 fn transaction_fields(succeeded: bool, results: &[Step]) -> Json {

@@ -74,7 +74,7 @@ impl Tags {
                 }
                 let number = revision_in(tag).ok_or_else(invalid)?;
                 // The store gives an absent key the revision 0, but such a key has no tag.
-                revisions.extend(Some(Revision(number)).filter(|_| number > 0));
+                revisions.extend((number > 0).then_some(Revision(number)));
             }
         }
         Ok(headers.contains_key(name).then_some(Self::Revisions(revisions)))

@@ -13,7 +13,6 @@ struct Link {
     next: usize,
 }
 
-#[expect(clippy::indexing_slicing, reason = "links name entries, and slots are those the ring was made with")]
 impl Events {
     const HEAD: usize = 0;
 
