@@ -242,6 +242,16 @@ fn a_file_replaces_flags_and_variables_however_it_was_saved() {
 }
 
 #[test]
+fn a_file_that_an_earlier_release_read_is_read_although_strict_yaml_forbids_it() {
+    let wrapped_without_indent = "cipher-suites:\n  - \"TLS_ECDHE_RSA_WITH_AES_128_\\\n  GCM_SHA256\"\n";
+    let control_characters = "# it\u{e2}\u{80}\u{99}s \u{1b}[0m\n";
+
+    for lines in [wrapped_without_indent, control_characters] {
+        check(load_file(format!("{lines}data-dir: /db\n"), ""), "data-dir=/db");
+    }
+}
+
+#[test]
 fn aliases_stand_for_their_values_within_a_limit() {
     let text = "listen-client-urls: &urls [https://a:1, https://b:1]\nadvertise-client-urls: *urls\n\
                 listen-peer-urls: https://a:2\nname: &name n\ndata-dir: *name\n\
