@@ -52,7 +52,8 @@ fn verify_finds_a_flipped_bit_in_each_kind_of_file() {
     assert!(sound.stdout.ends_with("sound=true damages=0\n"), "{}", sound.stdout);
     assert!(sound.stdout.contains("\nsnapshot at="), "{}", sound.stdout);
     for kind in ["identity", "formation", "hard-state", "log-", "snapshot-"] {
-        let file = files(&data, kind).remove(0);
+        // After a late compaction, the first names are those of `.tmp` files that wait to be reused, which hold no data.
+        let file = files(&data, kind).into_iter().find(|file| file.extension().is_none()).unwrap();
         flip(&file, 100.min(usize::try_from(file.metadata().unwrap().len()).unwrap() - 1));
         let damaged = run(&["verify", "--data-dir", name]);
         assert_eq!(damaged.code, 4, "{kind}: {}", damaged.stdout);
