@@ -15,10 +15,16 @@ const NARROW: Link = Link { bits_per_second: Some(2_000_000), ..Link::with_round
 const VALUE_BYTES: usize = 48_000;
 /// Their writes would take the link over half a minute.
 const WRITERS: usize = 160;
+/// What a relay has given to its kernel can be neither overtaken nor dropped. The default limit would hold over half of the writes.
+const SEND_BUFFER_BYTES: usize = 3 * VALUE_BYTES;
 
 #[test]
 fn a_small_write_passes_a_crowd_and_nothing_runs_for_those_that_leave() {
     Sites::run(2, |sites| {
+        for host in [1, 2] {
+            sites.hosts().limit_send_buffers(host, SEND_BUFFER_BYTES).unwrap();
+        }
+
         sites.start_voters(&[1, 2], &WORLD_TIMERS);
         let leader = done(&ctl(&[1, 2]), "status")["leader"].as_u64().unwrap();
         let nodes = if leader == 1 { [1, 2] } else { [2, 1] };

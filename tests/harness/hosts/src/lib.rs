@@ -108,6 +108,16 @@ impl Hosts {
         (0..).take(self.namespaces.len()).try_for_each(|host| self.on(host, || run_ip(&change)))
     }
 
+    /// Keeps the send buffers of a host's TCP sockets from growing beyond this size. By default they may grow to 4 MiB.
+    ///
+    /// # Errors
+    /// If the settings of the host's kernel cannot be written.
+    pub fn limit_send_buffers(&self, host: Host, max_bytes: usize) -> Result<()> {
+        // Each network namespace has its own. The first two numbers are the default least and initial size.
+        let write = || std::fs::write("/proc/sys/net/ipv4/tcp_wmem", format!("4096 16384 {max_bytes}"));
+        self.on(host, write).context("cannot set net.ipv4.tcp_wmem of a test host")
+    }
+
     /// The bytes of all packets that have arrived at `to` from `from`, with their headers.
     pub fn carried_bytes(&self, from: Host, to: Host) -> u64 {
         self.relay.network().carried_bytes(from, to)
