@@ -17,6 +17,8 @@ const VALUE_BYTES: usize = 48_000;
 const WRITERS: usize = 160;
 /// What a relay has given to its kernel can be neither overtaken nor dropped. The default limit would hold over half of the writes.
 const SEND_BUFFER_BYTES: usize = 3 * VALUE_BYTES;
+/// After a timeout, a new write goes first. Those of the crowd would still run between so many.
+const LATER_WRITES: usize = 10;
 
 #[test]
 fn a_small_write_passes_a_crowd_and_nothing_runs_for_those_that_leave() {
@@ -44,8 +46,12 @@ fn a_small_write_passes_a_crowd_and_nothing_runs_for_those_that_leave() {
             assert_eq!(modest.ask("SET small 1"), "OK");
 
             drop(crowd);
-            write(modest);
-            let count = modest.receive().unwrap().parse::<usize>().unwrap() - before;
+            for _ in 0..LATER_WRITES {
+                write(modest);
+                modest.receive().unwrap();
+            }
+
+            let count = written(modest) - before - LATER_WRITES;
             assert!(count < WRITERS / 2, "{count} writes have run");
         }
     });
