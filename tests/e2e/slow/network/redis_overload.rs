@@ -17,7 +17,7 @@ const VALUE_BYTES: usize = 48_000;
 const WRITERS: usize = 160;
 /// What a relay has given to its kernel can be neither overtaken nor dropped. The default limit would hold over half of the writes.
 const SEND_BUFFER_BYTES: usize = 3 * VALUE_BYTES;
-/// After a timeout, a new write goes first. Those of the crowd would still run between so many.
+/// After a timeout, a new write overtakes all others. So it takes several to show that the crowd's writes do not run between them.
 const LATER_WRITES: usize = 10;
 
 #[test]

@@ -113,7 +113,7 @@ impl Hosts {
     /// # Errors
     /// If the settings of the host's kernel cannot be written.
     pub fn limit_send_buffers(&self, host: Host, max_bytes: usize) -> Result<()> {
-        // Each network namespace has its own. The first two numbers are the default least and initial size.
+        // Each network namespace has its own setting. The first two numbers are Linux's minimum and initial size.
         let write = || std::fs::write("/proc/sys/net/ipv4/tcp_wmem", format!("4096 16384 {max_bytes}"));
         self.on(host, write).context("cannot set net.ipv4.tcp_wmem of a test host")
     }
