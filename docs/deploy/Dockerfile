@@ -1,5 +1,5 @@
 # From the root of the repository:
-#   docker build -f docs/deploy/Dockerfile -t raftd:0.1.7 .
+#   docker build -f docs/deploy/Dockerfile -t raftd:0.2.0 .
 # Other base images need the same C library, and the chart needs sh, sed, grep and coreutils in the second.
 ARG BUILD_IMAGE=rust:1.100-bookworm
 ARG RUN_IMAGE=debian:bookworm-slim

@@ -3,7 +3,7 @@
 name: raftd
 
 x-node: &node
-  image: raftd:0.1.7
+  image: raftd:0.2.0
   pull_policy: never
   restart: unless-stopped
   mem_limit: 1g

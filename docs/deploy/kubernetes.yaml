@@ -75,7 +75,7 @@ spec:
       securityContext: {"fsGroup":7001,"fsGroupChangePolicy":"OnRootMismatch","runAsNonRoot":true,"seccompProfile":{"type":"RuntimeDefault"}}
       containers:
         - name: raftd
-          image: "raftd:0.1.7"
+          image: "raftd:0.2.0"
           securityContext: {"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"readOnlyRootFilesystem":true}
           resources: {"limits":{"memory":"4Gi"},"requests":{"cpu":"1","memory":"4Gi"}}
           terminationMessagePolicy: FallbackToLogsOnError
@@ -164,7 +164,7 @@ spec:
       securityContext: {"fsGroup":7001,"fsGroupChangePolicy":"OnRootMismatch","runAsNonRoot":true,"seccompProfile":{"type":"RuntimeDefault"}}
       containers:
         - name: grow
-          image: "raftd:0.1.7"
+          image: "raftd:0.2.0"
           securityContext: {"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"readOnlyRootFilesystem":true}
           resources: {"limits":{"cpu":"500m","memory":"256Mi"},"requests":{"cpu":"50m","memory":"64Mi"}}
           terminationMessagePolicy: FallbackToLogsOnError

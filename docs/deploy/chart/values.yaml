@@ -6,7 +6,7 @@ nameOverride: ""
 fullnameOverride: ""
 
 # Build it from the Dockerfile beside this chart, and push it to your registry.
-image: raftd:0.1.7
+image: raftd:0.2.0
 imagePullPolicy: ""
 imagePullSecrets: []
 
