@@ -1,4 +1,4 @@
-//! Durations, sizes and addresses as people write them, and the progress line, for `raftd`, its tools and `raftctl`.
+//! Durations, sizes, paths and addresses as people write them, and the progress line, for `raftd`, its tools and `raftctl`.
 //!
 //! ```
 //! assert_eq!(raftd_syntax::units::parse_bytes("64KiB"), Ok(65_536));
@@ -11,6 +11,7 @@ mod address;
 #[cfg(feature = "settings")]
 #[doc(hidden)]
 pub mod lists;
+pub mod path;
 #[cfg(feature = "settings")]
 mod problem;
 #[doc(hidden)]

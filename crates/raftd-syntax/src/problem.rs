@@ -5,6 +5,7 @@ use std::time::Duration;
 use raft_core::NodeId;
 
 use crate::address::AddressError;
+use crate::path::TildeError;
 use crate::units::{ByteSize, Period, UnitError};
 
 /// What is wrong with a value.
@@ -146,6 +147,9 @@ pub enum Problem {
     /// The setting has no effect without the one of this name.
     #[error("this also needs --{0}")]
     Needs(&'static str),
+    /// A path begins with `~`.
+    #[error(transparent)]
+    Tilde(#[from] TildeError),
 }
 
 /// An unknown log format.

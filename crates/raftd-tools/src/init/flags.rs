@@ -2,9 +2,9 @@
 
 use std::net::{IpAddr, Ipv6Addr};
 
-use clap::builder::NonEmptyStringValueParser;
 use clap::{ArgGroup, Args};
 use raftd_syntax::lists::parse_destination;
+use raftd_syntax::path::refuse_tilde;
 use raftd_syntax::{AddressError, HostPort, Problem};
 
 const DEFAULT_PORT: u16 = 7001;
@@ -16,7 +16,7 @@ const LATER_ACTIONS: [&str; 6] = ["add_node", "move_node", "remove_node", "add_n
 #[command(group = ArgGroup::new("action").required(true))]
 pub struct InitFlags {
     /// Directory for the folders of the nodes, the clients and the CAs
-    #[arg(value_name = "DIR", value_parser = NonEmptyStringValueParser::new())]
+    #[arg(value_name = "DIR", value_parser = parse_folder)]
     pub(super) dir: String,
     /// Addresses of the nodes of a new cluster; the default port is 7001
     #[arg(long, group = "action", value_name = "HOST[:PORT],..", value_delimiter = ',', value_parser = parse_node)]
@@ -25,7 +25,7 @@ pub struct InitFlags {
     #[arg(long, conflicts_with_all = LATER_ACTIONS, value_name = "HOST,..", value_delimiter = ',', value_parser = parse_name)]
     pub(super) names: Vec<String>,
     /// Data directory of each node; a relative one is in the node's folder
-    #[arg(long, conflicts_with_all = LATER_ACTIONS, value_name = "DIR", default_value = "data", value_parser = NonEmptyStringValueParser::new())]
+    #[arg(long, conflicts_with_all = LATER_ACTIONS, value_name = "DIR", default_value = "data", value_parser = parse_folder)]
     pub(super) data_dir: String,
     /// Write the folder of a further node
     #[arg(long, group = "action", value_name = "HOST[:PORT]", value_parser = parse_node)]
@@ -45,6 +45,14 @@ pub struct InitFlags {
     /// Replace the certificates in all folders with ones for the next two years
     #[arg(long, group = "action")]
     renew: bool,
+}
+
+fn parse_folder(text: &str) -> Result<String, Problem> {
+    if text.is_empty() {
+        return Err(Problem::Expected("the name of a directory"));
+    }
+    refuse_tilde(text.into())?;
+    Ok(text.to_owned())
 }
 
 fn parse_node(text: &str) -> Result<HostPort, Problem> {

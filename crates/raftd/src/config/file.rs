@@ -6,6 +6,7 @@ use std::io::{self, Read};
 use std::ops::Range;
 use std::path::Path;
 
+use raftd_syntax::path::refuse_tilde;
 use toml::de::{DeInteger, DeTable, DeValue};
 
 use super::compat::Setting;
@@ -13,7 +14,7 @@ use super::error::FileError;
 use super::names;
 use super::row::Row;
 use super::source::{Origin, Value, Values};
-use super::syntax::{HIDDEN, Kind};
+use super::syntax::{FILE, HIDDEN, Kind};
 use super::table::TABLE;
 use crate::units::shorten;
 
@@ -53,7 +54,7 @@ fn decode<'a>(path: &Path, bytes: &'a [u8]) -> Result<&'a str, FileError> {
 
 fn read_bytes(path: &Path) -> Result<Vec<u8>, FileError> {
     let unreadable = |source: io::Error| FileError::Unreadable { path: path.to_owned(), source };
-    let file = File::open(path).map_err(unreadable)?;
+    let file = refuse_tilde(path.to_owned()).map_err(io::Error::other).and_then(File::open).map_err(unreadable)?;
     if file.metadata().map_err(unreadable)?.is_dir() {
         return Err(FileError::Directory { path: path.to_owned() });
     }
@@ -85,7 +86,8 @@ impl Source<'_> {
             let row = names::find(name.get_ref()).ok_or_else(|| self.unknown_key(name.get_ref(), line))?;
             let text = value_text(row.kind, value.get_ref())
                 .map_err(|wanted| self.wrong_type(row, line, wanted, value.get_ref()))?;
-            let is_path = row.kind == Kind::Path && !text.is_empty();
+            // An invalid path stays as it is, since the base would hide it from the parser.
+            let is_path = row.kind == Kind::Path && FILE.parse(text.as_ref()).is_ok();
             let text = if is_path { base.join(text).into() } else { text.into() };
             let origin = Origin::File { path: self.path.to_owned(), line };
             if values.insert(row.name, Value { text, origin }).is_some() {

@@ -14,6 +14,7 @@ use raftd_syntax::lists::{
     parse_address, parse_destination, parse_destinations, parse_id, parse_list, parse_members, parse_nodes, print_list,
     print_nodes,
 };
+use raftd_syntax::path::refuse_tilde;
 use raftd_syntax::{HostPort, Problem};
 
 use super::log::{LogFilter, LogFormat};
@@ -153,10 +154,9 @@ fn print_timeout_range(range: &TimeoutRange) -> String {
 
 // --- paths -------------------------------------------------------------------------------------------------------
 
-pub(super) const DIRECTORY: Syntax<PathBuf> = path("DIR", |text| parse_path(text).ok_or(Problem::NoDirectory));
+pub(super) const DIRECTORY: Syntax<PathBuf> = path("DIR", |text| parse_path(text, Problem::NoDirectory));
 
-pub(super) const FILE: Syntax<PathBuf> =
-    path("FILE", |text| parse_path(text).ok_or(Problem::Expected("the name of a file")));
+pub(super) const FILE: Syntax<PathBuf> = path("FILE", |text| parse_path(text, Problem::Expected("the name of a file")));
 
 pub(super) const PASSWORD: Syntax<Password> = Syntax {
     kind: Kind::Secret,
@@ -172,8 +172,8 @@ const fn path(placeholder: &'static str, parse: fn(&OsStr) -> Result<PathBuf, Pr
     Syntax { kind: Kind::Path, placeholder, parser: Parser::Bytes(parse), print: |path| path.display().to_string() }
 }
 
-fn parse_path(text: &OsStr) -> Option<PathBuf> {
-    (!text.is_empty()).then(|| text.into())
+fn parse_path(text: &OsStr, if_empty: Problem) -> Result<PathBuf, Problem> {
+    if text.is_empty() { Err(if_empty) } else { Ok(refuse_tilde(text.into())?) }
 }
 
 // --- addresses and names -----------------------------------------------------------------------------------------

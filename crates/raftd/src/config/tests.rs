@@ -89,6 +89,21 @@ fn node(id: u64) -> NodeId {
 }
 
 #[test]
+fn no_source_takes_a_tilde_for_a_folder() {
+    let flags = "--id 1 --listen 127.0.0.1:7001";
+    for start in [
+        Start { flags: &format!("{flags} --data-dir=~/raftd"), ..Start::default() },
+        Start { flags, variables: &[("RAFTD_DATA_DIR", "~/raftd")], file: None },
+        Start { flags, variables: &[("RAFTD_CONFIG", "~/raftd")], file: None },
+        Start { flags, variables: &[], file: Some(b"data-dir = '~/raftd'") },
+        Start { flags, variables: &[], file: Some(b"relative-to-file = true\ndata-dir = '~/raftd'") },
+    ] {
+        let error = start.error();
+        assert!(error.contains("only a shell expands ~") && error.ends_with("write ./~/raftd"), "{error}");
+    }
+}
+
+#[test]
 fn the_defaults_are_the_contract() {
     let config = Start { flags: MINIMAL, ..Start::default() }.config();
     assert_eq!((config.id(), config.data_dir()), (node(1), Path::new("data")));

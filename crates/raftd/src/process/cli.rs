@@ -1,11 +1,14 @@
 //! The command line. Settings stay text here: [`crate::config`] parses them, so that a flag, a variable and a line of
 //! the file get the same checks and errors.
 
+use std::any::TypeId;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+use clap::builder::{PathBufValueParser, TypedValueParser};
 use clap::error::ErrorKind;
-use clap::{Args, CommandFactory, Parser, Subcommand};
+use clap::{Arg, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
+use raftd_syntax::path::refuse_tilde;
 use raftd_tools::archive::ArchiveFlags;
 use raftd_tools::init::InitFlags;
 use raftd_tools::offline::flags::{AllReplayFlags, Tool};
@@ -120,7 +123,8 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Inv
         return Ok(Invocation::Etcd(arguments.collect()));
     }
     let arguments: Vec<OsString> = arguments.collect();
-    let cli = match Cli::try_parse_from(&arguments) {
+    let matches = with_checked_paths(Cli::command()).try_get_matches_from(&arguments);
+    let cli = match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
         Ok(cli) => cli,
         Err(error) if matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion) => {
             return Ok(Invocation::Show(error.render().to_string()));
@@ -146,6 +150,15 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Inv
         Some(Command::Archive(flags)) => Ok(Invocation::Archive(flags)),
         Some(Command::Etcd { arguments }) => Ok(Invocation::Etcd(arguments)),
     }
+}
+
+/// Lets every path of a command and of its subcommands refuse a leading `~`, whether it is in a flag or in a variable.
+fn with_checked_paths(command: clap::Command) -> clap::Command {
+    let check = |argument: Arg| {
+        let is_path = argument.get_value_parser().type_id() == TypeId::of::<PathBuf>();
+        if is_path { argument.value_parser(PathBufValueParser::new().try_map(refuse_tilde)) } else { argument }
+    };
+    command.mut_args(check).mut_subcommands(with_checked_paths)
 }
 
 /// The program and the subcommands with which a command line begins, such as `raftd archive run`.
@@ -214,6 +227,23 @@ mod tests {
         ];
         for (words, message) in table {
             assert_eq!(parse_words(words).unwrap_err().to_string(), message);
+        }
+    }
+
+    #[test]
+    fn no_tool_takes_a_tilde_for_a_folder() {
+        for words in [
+            "--config=~/raftd.toml",
+            "restore --from b --data-dir=~/n1 --id 1 --cluster 1=h:1",
+            "recover --data-dir n1 --yes --into=~/n1 --id 1 --cluster 1=h:1",
+            "replay --data-dir n1 --backup=~/b",
+            "archive run --archive=~/archive",
+            "archive extract --latest ~/b",
+            "init ~/prod --nodes h",
+            "init prod --nodes h --data-dir=~/data",
+        ] {
+            let error = parse_words(&Vec::from_iter(words.split(' '))).unwrap_err().to_string();
+            assert!(error.contains("only a shell expands ~"), "{words}: {error}");
         }
     }
 
