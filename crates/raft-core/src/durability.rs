@@ -12,6 +12,7 @@
 
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
+use core::time::Duration;
 
 use crate::entry::Entry;
 use crate::links::Recipient;
@@ -53,6 +54,8 @@ pub(crate) struct InflightWrite {
     pub(crate) durable_after: LogIndex,
     /// When it was handed to the driver.
     pub(crate) since: Instant,
+    /// On a leader: for how long the followers' disks were seen to lack its entries too (`disk_health`).
+    pub(crate) followers_took: Duration,
     /// The size of its entries, truncated ones included: the disk has to write them all the same.
     size_bytes: usize,
 }
@@ -78,6 +81,13 @@ impl Durability {
     /// The oldest unconfirmed write.
     pub(crate) fn oldest_inflight_write(&self) -> Option<&InflightWrite> {
         self.inflight_writes.front()
+    }
+
+    /// Notes that the followers' disks have the log only up to `held` at `now`.
+    pub(crate) fn note_followers_progress(&mut self, held: LogIndex, now: Instant) {
+        for write in self.inflight_writes.iter_mut().rev().take_while(|write| write.durable_after > held) {
+            write.followers_took = now.since(write.since);
+        }
     }
 
     /// The size of the entries in unconfirmed writes.
@@ -172,6 +182,7 @@ impl Durability {
             number: write.number,
             durable_after: last_index,
             since: now,
+            followers_took: Duration::ZERO,
             size_bytes,
         });
 

@@ -7,6 +7,10 @@
 //!
 //! PreVote and CheckQuorum belong together. With PreVote alone, a follower that still hears a leader that
 //! nobody else hears could block every election; CheckQuorum makes such a leader step down.
+//!
+//! A vote may take longer to sync than the election timeout lasts. Two rules let such an election finish, without a
+//! longer timeout: a candidate that has timed out still counts the votes of its term ([`handle_late_vote`]), and a server
+//! whose own vote is slow helps nobody to start the next term for a while ([`handle_pre_vote`]).
 
 use crate::chunks::RateLimiter;
 use crate::disk_health;
@@ -19,7 +23,9 @@ use crate::progress::Progress;
 use crate::reads;
 use crate::reason::Reason;
 use crate::replication;
-use crate::role::{Candidate, CatchUp, Follower, FollowerReads, Leader, LeaderReads, Next, PreCandidate, Role};
+use crate::role::{
+    Candidate, CatchUp, Follower, FollowerReads, Leader, LeaderReads, Next, OpenElection, PreCandidate, Role,
+};
 use crate::shared::Shared;
 use crate::tally::{VoteResult, Votes};
 use crate::types::{Instant, LogPosition, NodeId, Term};
@@ -37,7 +43,15 @@ pub(crate) fn become_follower(shared: &mut Shared, leader: Option<NodeId>) -> Fo
 }
 
 /// Asks every voter whether it would grant its vote, without changing any state (§9.6).
-pub(crate) fn become_pre_candidate(shared: &mut Shared) -> (PreCandidate, Next) {
+pub(crate) fn become_pre_candidate(shared: &mut Shared, former: &Role) -> (PreCandidate, Next) {
+    let open_election = match former {
+        Role::Candidate(candidate) => {
+            Some(OpenElection { votes: candidate.votes.clone(), last_log: shared.log.last_position() })
+        }
+        Role::PreCandidate(pre_candidate) => pre_candidate.open_election.clone(),
+        Role::Follower(_) | Role::Leader(_) => None,
+    };
+
     let poll = Poll(shared.last_poll.0 + 1);
     shared.last_poll = poll;
 
@@ -47,7 +61,7 @@ pub(crate) fn become_pre_candidate(shared: &mut Shared) -> (PreCandidate, Next) 
     shared.send_to_voters(&Body::PreVote { poll, last_log: shared.log.last_position() });
 
     let next = after_pre_vote(shared, &votes);
-    (PreCandidate { poll, votes, election_deadline: shared.random_election_deadline() }, next)
+    (PreCandidate { poll, votes, open_election, election_deadline: shared.random_election_deadline() }, next)
 }
 
 /// Enters the next term, votes for itself and requests the others' votes (§3.4); `is_transfer` if the leader transfers
@@ -156,6 +170,12 @@ pub(crate) fn handle_pre_vote(
     poll: Poll,
     last_log: LogPosition,
 ) {
+    // Votes on slow disks may be about to elect a leader, whom the next term would depose. The pre-candidate asks again
+    // after its timeout.
+    if disk_health::awaits_slow_votes(shared) {
+        return;
+    }
+
     let verdict = if hears_leader(shared, role) {
         // A server with a longer log may have been added since.
         let is_removed_member = last_log <= shared.log.last_position()
@@ -258,7 +278,25 @@ pub(crate) fn handle_request_vote_reply(
     verdict: VoteDecision,
 ) -> Next {
     candidate.votes.record(from, verdict);
-    after_vote(shared, candidate)
+    after_vote(shared, &candidate.votes)
+}
+
+/// Counts a vote of this term that arrives after the candidate's timeout. A pre-vote round changes neither term nor vote,
+/// so the server can win as if its timer had been slower.
+pub(crate) fn handle_late_vote(
+    shared: &Shared,
+    pre_candidate: &mut PreCandidate,
+    from: NodeId,
+    verdict: VoteDecision,
+) -> Next {
+    // Unlike a candidate, a pre-candidate takes recovered entries (`recovery`). Nobody has voted for that log.
+    let has_same_log = |election: &&mut OpenElection| election.last_log == shared.log.last_position();
+    let Some(election) = pre_candidate.open_election.as_mut().filter(has_same_log) else { return Next::Stay };
+
+    election.votes.record(from, verdict);
+
+    // If that election is lost, the pre-vote round for the next one goes on.
+    if after_vote(shared, &election.votes) == Next::Leader { Next::Leader } else { Next::Stay }
 }
 
 /// Counts our own vote once it is durable.
@@ -268,14 +306,14 @@ pub(crate) fn handle_own_vote_durable(shared: &Shared, candidate: &mut Candidate
     }
 
     candidate.votes.record(shared.id(), decide_by_log(shared, shared.log.last_position()));
-    after_vote(shared, candidate)
+    after_vote(shared, &candidate.votes)
 }
 
-fn after_vote(shared: &Shared, candidate: &Candidate) -> Next {
-    match candidate.votes.tally(shared.membership.current(), shared.log.last_position()) {
+fn after_vote(shared: &Shared, votes: &Votes) -> Next {
+    match votes.tally(shared.membership.current(), shared.log.last_position()) {
         // Votes are requested only after our own is durable, so these were not requested. A leader whose term is not
         // durable could lead it twice.
-        VoteResult::Won if !candidate.votes.has_vote_of(shared.id()) => Next::Stay,
+        VoteResult::Won if !votes.has_vote_of(shared.id()) => Next::Stay,
         VoteResult::Won => Next::Leader,
         VoteResult::Lost => Next::Follower { leader: None, reason: Reason::VotesRefused },
         VoteResult::Open => Next::Stay,

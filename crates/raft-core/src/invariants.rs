@@ -15,6 +15,8 @@ use crate::types::{DiskId, HardState, LogIndex, LogPosition};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Observation {
     role: RoleName,
+    /// Whether it counts votes: as a candidate, or after a candidate's timeout.
+    is_in_election: bool,
     hard_state: HardState,
     voted_disk: Option<DiskId>,
     last: LogPosition,
@@ -65,13 +67,21 @@ pub(crate) fn check_state(shared: &Shared, role: &Role) {
                 assert!(progress.next <= last.index.next(), "the next index of {peer} is past the log's end");
             }
         }
-        Role::Candidate(_) => {
-            assert_eq!(shared.hard_state().voted_for, Some(shared.id()), "a candidate has voted for itself");
-        }
         Role::Follower(follower) => {
             assert_ne!(follower.leader, Some(shared.id()), "a server never follows itself");
         }
-        Role::PreCandidate(_) => {}
+        Role::PreCandidate(_) | Role::Candidate(_) => {
+            let has_own_vote = shared.voted_for() == Some(shared.id());
+            assert!(has_own_vote || !is_in_election(role), "a candidate has voted for itself");
+        }
+    }
+}
+
+const fn is_in_election(role: &Role) -> bool {
+    match role {
+        Role::Candidate(_) => true,
+        Role::PreCandidate(pre_candidate) => pre_candidate.open_election.is_some(),
+        Role::Follower(_) | Role::Leader(_) => false,
     }
 }
 
@@ -85,6 +95,7 @@ impl Observation {
 
         Self {
             role: role.name(),
+            is_in_election: is_in_election(role),
             hard_state: shared.hard_state(),
             voted_disk: shared.voted_disk(),
             last: shared.log.last_position(),
@@ -114,7 +125,7 @@ impl Observation {
         }
 
         let entered_leader = self.role == RoleName::Leader && before.role != RoleName::Leader;
-        assert!(!entered_leader || before.role == RoleName::Candidate, "only a candidate is elected");
+        assert!(!entered_leader || before.is_in_election, "only a candidate of this term is elected");
     }
 }
 

@@ -22,7 +22,8 @@ use crate::role::{Candidate, Next, PreCandidate, Role};
 use crate::shared::Shared;
 use crate::types::{Instant, NodeId};
 use crate::{
-    commit, election, heartbeat, invariants, lease, membership_change, reads, recovery, replication, snapshot, transfer,
+    commit, disk_health, election, heartbeat, invariants, lease, membership_change, reads, recovery, replication,
+    snapshot, transfer,
 };
 
 /// The protocol of one server.
@@ -149,6 +150,7 @@ impl Raft {
                 Next::Stay
             }
             Input::Persisted(number) => {
+                disk_health::note_sync(&mut self.shared);
                 self.shared.confirm(number);
                 self.shared.clear_floor();
                 self.shared.send_released();
@@ -311,7 +313,7 @@ impl Raft {
                     (Role::Follower(election::become_follower(shared, leader)), Next::Stay)
                 }
                 Next::PreCandidate { .. } => {
-                    let (pre_candidate, next) = election::become_pre_candidate(shared);
+                    let (pre_candidate, next) = election::become_pre_candidate(shared, &self.role);
                     (Role::PreCandidate(pre_candidate), next)
                 }
                 Next::Candidate { reason } => {

@@ -13,7 +13,7 @@ use crate::quorum;
 use crate::reason::{Reason, RoleName};
 use crate::shared::Shared;
 use crate::tally::Votes;
-use crate::types::{ClusterTime, Incarnation, Instant, LogIndex, NodeId};
+use crate::types::{ClusterTime, Incarnation, Instant, LogIndex, LogPosition, NodeId};
 
 /// The current role.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -71,8 +71,18 @@ pub(crate) struct FollowerReads {
 pub(crate) struct PreCandidate {
     pub(crate) poll: Poll,
     pub(crate) votes: Votes,
+    /// Its election in the current term, if it was a candidate until its timeout.
+    pub(crate) open_election: Option<OpenElection>,
     /// When it starts the next pre-vote round.
     pub(crate) election_deadline: Instant,
+}
+
+/// An election that has timed out without a result. Votes from slow disks may still decide it.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct OpenElection {
+    pub(crate) votes: Votes,
+    /// The end of the log that the votes are for.
+    pub(crate) last_log: LogPosition,
 }
 
 /// Requests votes (§3.4).
@@ -82,7 +92,7 @@ pub(crate) struct Candidate {
     pub(crate) votes: Votes,
     /// Whether the leader transfers leadership to it (§3.10).
     pub(crate) is_transfer: bool,
-    /// When it gives up this election.
+    /// When it starts a pre-vote round for the next election.
     pub(crate) election_deadline: Instant,
 }
 

@@ -60,6 +60,8 @@ pub(crate) struct Shared {
     pub(crate) links: Links,
     /// A server in contact with a leader reported that this one was removed, and this one has heard no leader since.
     pub(crate) removal_reported: bool,
+    /// After a slow vote of its own: until when it waits for those of the others, unless it hears a leader (`disk_health`).
+    pub(crate) awaits_votes_until: Option<Instant>,
     random: Random,
     /// The number of this server's last pre-vote round.
     pub(crate) last_poll: Poll,
@@ -108,6 +110,7 @@ impl Shared {
             released: LogPosition::ORIGIN,
             links: Links::default(),
             removal_reported: false,
+            awaits_votes_until: None,
             random: Random::new(config.seed),
             last_poll: Poll::default(),
             effects: Vec::new(),

@@ -6,4 +6,5 @@ mod feature_level;
 mod full_disk;
 mod leader_transfer;
 mod membership;
+mod slow_disks;
 mod system_call_errors;

@@ -142,8 +142,11 @@ impl Raft {
                     Role::Candidate(candidate) => {
                         election::handle_request_vote_reply(&self.shared, candidate, from, verdict)
                     }
-                    // Late: the election is over.
-                    Role::Follower(_) | Role::PreCandidate(_) | Role::Leader(_) => Next::Stay,
+                    Role::PreCandidate(pre_candidate) => {
+                        election::handle_late_vote(&self.shared, pre_candidate, from, verdict)
+                    }
+                    // The election is over.
+                    Role::Follower(_) | Role::Leader(_) => Next::Stay,
                 };
             }
             Body::AppendEntries { prev, entries, commit } => {
@@ -258,6 +261,7 @@ impl Raft {
         // Hearing from the leader postpones the next election (§3.4).
         follower.waiting_since = self.shared.now;
         self.shared.removal_reported = false;
+        self.shared.awaits_votes_until = None;
         follower.election_deadline = self.shared.random_election_deadline();
 
         true

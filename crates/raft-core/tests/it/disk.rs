@@ -57,6 +57,10 @@ impl Disk {
         self.pending.is_empty() && self.chunks.is_empty()
     }
 
+    pub(crate) fn pending_writes(&self) -> usize {
+        self.pending.len()
+    }
+
     /// The size of the entries in pending writes.
     pub(crate) fn unsynced_bytes(&self) -> usize {
         self.pending.iter().flat_map(|(write, _)| &write.entries).map(Entry::size_bytes).sum()

@@ -4,6 +4,7 @@
 //! - `paper`, `tables`: rules with many cases, as tables.
 //! - `random`: long random runs with faults, checked by `safety`. At the end all servers must agree.
 //! - `partitions`: the cost of each kind of broken link.
+//! - `slow_disks`: elections and commits while syncs take longer than the election timeout.
 //! - `protocol_page`: the docs name only scripts and tests that exist.
 //! - `hostile`: arbitrary messages from faulty peers.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test that fails may panic")]
@@ -30,6 +31,7 @@ mod script_words;
 mod scripts;
 #[path = "../../../../tests/harness/share.rs"]
 mod share;
+mod slow_disks;
 mod snapshot;
 mod tables;
 mod with_serde;

@@ -348,7 +348,8 @@ function changesByRole({ t, from, role, term, reason }, server) {
     vote: term === server.term ? server.vote : undefined,
     candidacy: from === 'follower' && role !== 'follower' ? { t } : server.candidacy,
     electedAt: role === 'leader' ? t : undefined,
-    grants: role === 'leader' ? server.grants : [server.id],
+    // A candidate that has timed out keeps its votes, and late ones can still elect it.
+    grants: role === 'leader' || role === 'pre-candidate' ? server.grants : [server.id],
     followers: role === 'leader' ? initialProgress(server, idsOf(server.members)) : new Map(),
     timer: role === 'leader' ? undefined : server.timer,
   };
@@ -357,6 +358,6 @@ function changesByRole({ t, from, role, term, reason }, server) {
 /** @param {EventOf<'receive'>} event @param {Server} server @returns {Partial<Server> | undefined} */
 function changesByVote({ peer, message }, { role, term, grants }) {
   // A recorded pre-vote does not name its round, so a late one could not be distinguished from one that counts.
-  const counts = message.kind === 'RequestVoteReply' && role === 'candidate' && message.term === term;
+  const counts = message.kind === 'RequestVoteReply' && role.endsWith('candidate') && message.term === term;
   return counts && isGrant(message) && !grants.includes(peer) ? { grants: [...grants, peer] } : undefined;
 }
