@@ -54,6 +54,8 @@ counts! {
     PauseAfterClock => "pauses between reading the clock and using it",
     Blocks => "starts with a log in blocks of 4 KiB",
     DiskStall => "disks that were stalled for seconds",
+    SlowDisks => "times that disks were slower than the election timeout",
+    ServedOnSlowDisks => "clusters that elected a leader and served while their disks stayed slow",
     DiskError => "writes or syncs that failed",
     FailStop => "servers that stopped because their disk failed",
     DiskFull => "full disks",

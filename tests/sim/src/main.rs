@@ -18,6 +18,7 @@
 //! | `checkers/` | what must hold, one property per file |
 //! | `healthy` | what must get done once all faults have ended |
 //! | `progress` | what must get done on a narrow, long or faulty path |
+//! | `slow_disks` | what must get done while syncs take longer than the election timeout |
 //! | `claims` | what must become of a member that has lost its disk and lists only itself |
 //! | `images` | what must be kept when a majority returns to old images of its disks, or a second cluster starts from them |
 //! | `coverage` | what was exercised; without it a pass is UNKNOWN |
@@ -50,6 +51,7 @@ mod scenario;
 #[path = "../../harness/share.rs"]
 mod share;
 mod shrink;
+mod slow_disks;
 mod table;
 mod table_requests;
 #[cfg(all(test, feature = "whole-runs"))]

@@ -59,6 +59,8 @@ pub(crate) struct Node {
     pub(crate) pause_after_clock: Option<Time>,
     /// Until when its disk is stalled.
     pub(crate) stalled_until: Time,
+    /// How much longer than usual each sync of its log takes.
+    pub(crate) slow_sync: Time,
     /// The capacity of its disk, if that has one.
     pub(crate) disk_bytes_per_second: Option<u64>,
     /// How much of its current batch such a disk has still to write.
@@ -246,6 +248,7 @@ impl Node {
             ambush: Ambush::None,
             pause_after_clock: None,
             stalled_until: 0,
+            slow_sync: 0,
             disk_bytes_per_second: None,
             unwritten_bytes: 0,
             command_time: 0,

@@ -11,7 +11,7 @@ use crate::scenario::{LATEST_LEVEL, Scenario};
 use crate::time::{MILLIS, SECONDS, Time};
 use crate::trace::Keep;
 use crate::world::World;
-use crate::{claims, images, load, progress};
+use crate::{claims, images, load, progress, slow_disks};
 
 /// How a run ended.
 #[derive(Debug)]
@@ -94,6 +94,7 @@ fn play_faults(world: &mut World) {
     prefer_leader(world);
     if world.scenario.seed % 4 == 1 {
         rotate_leadership(world);
+        slow_disks::play(world);
     }
     if world.scenario.seed.is_multiple_of(8) {
         deafen_leader(world);

@@ -14,7 +14,7 @@ use raft_node::driver::LogPlace;
 pub(crate) use self::faults::{FaultKind, PlannedFault};
 use self::faults::{
     draw_accidents, draw_changes, draw_early_crash, draw_faults, draw_interruptions, draw_moves, draw_operations,
-    draw_twins, draw_upgrades,
+    draw_slow_disks, draw_twins, draw_upgrades,
 };
 pub(crate) use self::load::{Bottleneck, LoadPlan};
 pub(crate) use self::settings::{RedisPlan, Settings};
@@ -103,6 +103,7 @@ impl Scenario {
             faults.extend(draw_moves(&mut Random::new(seed, 61)));
             faults.extend(draw_accidents(&mut Random::new(seed, 70)));
         }
+        faults.extend(draw_slow_disks(&mut Random::new(seed, 80)));
         let clients = usize::try_from(random.between(4, 8)).unwrap_or(4);
         let operations = operations.unwrap_or_else(|| random.between(1_000, 1_200));
         let scenario = Self {

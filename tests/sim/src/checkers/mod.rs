@@ -255,7 +255,9 @@ fn count_rare(step: &Step<'_>, coverage: &mut Coverage) {
             NodeEvent::SnapshotTaken { .. } => coverage.count(Count::SnapshotTaken),
             NodeEvent::SnapshotNotTaken { .. } => coverage.count(Count::SnapshotNotTaken),
             NodeEvent::SnapshotNotReceived { .. } => coverage.count(Count::SnapshotRejected),
-            NodeEvent::Protocol { effect: Effect::HandsOver { .. }, .. } => coverage.count(Count::TransferredForDisk),
+            NodeEvent::Protocol { effect: Effect::HandsOver { reason: Reason::DiskStalled { .. }, .. }, .. } => {
+                coverage.count(Count::TransferredForDisk)
+            }
             NodeEvent::Protocol { effect: Effect::RoleChanged { to, reason, .. }, .. } => match (to, reason) {
                 (RoleName::Leader, _) => coverage.count(Count::Election),
                 (RoleName::Candidate, Reason::ChosenBy { .. }) => coverage.count(Count::TransferElection),

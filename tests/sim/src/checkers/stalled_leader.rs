@@ -3,9 +3,9 @@
 //! A disk is stalled while the durable end of the log does not move, though there are further entries. What counts is the
 //! time in which a majority without the leader is *fit*: its servers run, are reachable, have working disks, and have synced what
 //! the leader's disk has not, as the leader knows. When it is not, the time starts again; and a paused leader
-//! is not blamed.
+//! is not blamed. If the others were slow themselves, the leader gets more time.
 
-use raft_core::{Configuration, Half, LogIndex, NodeId, RoleName, Term};
+use raft_core::{Configuration, Half, Instant, LogIndex, NodeId, Raft, RoleName, Term};
 
 use super::{Step, Verdict};
 use crate::network::Network;
@@ -15,6 +15,8 @@ use crate::time::{MILLIS, Time};
 
 /// How many maximum election timeouts (each twice the minimum) it may stay leader.
 const MOST_TIMEOUTS: u64 = 5;
+/// How many more it may get, at most, for twice the time that the others took.
+const MOST_TIMEOUTS_FOR_SLOW_OTHERS: u64 = 16;
 
 /// A leader's stalled disk.
 #[derive(Clone, Copy, Debug)]
@@ -26,6 +28,8 @@ struct Stall {
     looked: Time,
     /// How long the others have been fit.
     lasted: Time,
+    /// The age of the first entry that it has not synced, when the others became fit.
+    others_took: Time,
 }
 
 /// The stalls of all servers.
@@ -38,6 +42,8 @@ pub(crate) struct StalledLeader {
 #[derive(Clone, Copy)]
 pub(crate) struct Surroundings<'a> {
     pub(crate) now: Time,
+    /// The time that the server was told.
+    pub(crate) clock: Instant,
     pub(crate) nodes: &'a [Node],
     pub(crate) network: &'a Network,
     pub(crate) settings: &'a Settings,
@@ -69,9 +75,9 @@ impl StalledLeader {
             *stall = None;
             return Ok(());
         }
-        let Surroundings { now, settings, .. } = surroundings;
+        let Surroundings { now, clock, settings, .. } = surroundings;
         let known = stall.take_if(|stall| (stall.term, stall.durable) == (term, durable));
-        let known = known.unwrap_or(Stall { term, durable, owed, looked: now, lasted: 0 });
+        let known = known.unwrap_or(Stall { term, durable, owed, looked: now, lasted: 0, others_took: 0 });
         let matched = raft.matched().into_iter().filter(|(_, matched)| *matched >= known.owed);
         let fit: Vec<NodeId> =
             matched.map(|(peer, _)| peer).filter(|peer| surroundings.has_fit(step.node, *peer)).collect();
@@ -79,8 +85,11 @@ impl StalledLeader {
         let passed = (now - known.looked).min(2 * settings.heartbeat_ms * MILLIS);
         let could = [Half::Old, Half::New].into_iter().all(|half| are_majority(raft.configuration(), half, &fit));
         let lasted = if could { known.lasted + passed } else { 0 };
-        *stall = Some(Stall { looked: now, lasted, ..known });
-        if lasted <= MOST_TIMEOUTS * 2 * settings.election_timeout_ms * MILLIS {
+        let others_took = if known.lasted == 0 { unsynced_age(raft, clock) } else { known.others_took };
+        *stall = Some(Stall { looked: now, lasted, others_took, ..known });
+
+        let timeout = 2 * settings.election_timeout_ms * MILLIS;
+        if lasted <= MOST_TIMEOUTS * timeout + (2 * others_took).min(MOST_TIMEOUTS_FOR_SLOW_OTHERS * timeout) {
             return Ok(());
         }
         let (name, lasted) = (step.node + 1, lasted / MILLIS);
@@ -88,6 +97,12 @@ impl StalledLeader {
             "n{name} leads term {term} though its disk owes {owed} after {durable}, for {lasted} ms in which {fit:?} could"
         ))
     }
+}
+
+/// The age of the first entry that a leader has not synced.
+fn unsynced_age(raft: &Raft, clock: Instant) -> Time {
+    let entry = raft.log().entry(raft.durable_index().next()).expect("only synced entries leave the memory");
+    raft.leader_time(clock).map_or(0, |time| time.0.saturating_sub(entry.stamp.0))
 }
 
 fn are_majority(configuration: &Configuration, half: Half, servers: &[NodeId]) -> bool {

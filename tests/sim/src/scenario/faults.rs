@@ -65,6 +65,8 @@ pub(crate) enum FaultKind {
     Storm,
     /// A disk is stalled.
     Stall,
+    /// On some disks or on all, each sync takes longer than the election timeout.
+    SlowDisks,
     /// A write or sync fails.
     DiskError,
     /// A disk is full.
@@ -218,6 +220,13 @@ pub(super) fn draw_accidents(random: &mut Random) -> Vec<PlannedFault> {
     }
 
     faults
+}
+
+/// In one of eight runs, disks are slow for long enough to meet the other faults. Some are slow while the cluster forms.
+pub(super) fn draw_slow_disks(random: &mut Random) -> Option<PlannedFault> {
+    let at = if random.chance(200) { 0 } else { random.below(SAFETY_PHASE - SECONDS) };
+    let lasts = random.between(5 * SECONDS, 30 * SECONDS);
+    random.chance(125).then(|| PlannedFault { at, lasts, kind: FaultKind::SlowDisks, choice: random.bits() })
 }
 
 /// A command lasts a few milliseconds, so few other faults hit one. Half of the runs with slices have faults that wait for one.

@@ -24,8 +24,16 @@ impl World {
         let settings = &self.scenario.settings;
         let speed = if settings.is_one_disk_slower && node > 0 { 10 } else { 1 };
         let latency = (settings.disk_latency + self.random.below(settings.disk_jitter + 1)) / speed;
-        let at = (self.now + latency).max(self.node(node).stalled_until);
+        let at = (self.now + latency + self.draw_slow_sync(node)).max(self.node(node).stalled_until);
         self.schedule(at, Event::DiskCompletion { node, process: process.number });
+    }
+
+    /// Slow syncs differ by up to a tenth, so that equal disks do not stay in step.
+    fn draw_slow_sync(&mut self, node: usize) -> Time {
+        match self.node(node).slow_sync {
+            0 => 0,
+            usual => usual + self.random.below(usual / 10),
+        }
     }
 
     pub(crate) fn disk_done(&mut self, node: usize, number: u64) {

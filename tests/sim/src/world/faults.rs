@@ -23,6 +23,8 @@ pub(crate) struct FaultReversal {
     is_storm: bool,
     /// Disks that it filled.
     filled: Vec<usize>,
+    /// Disks that it made slow.
+    slowed: Vec<usize>,
     /// The server that loses its power then.
     loses_power: Option<usize>,
     /// The server whose disk is rolled back then, and the copy.
@@ -66,11 +68,9 @@ impl World {
                 self.inject_bad_site(index, node, &mut choice, &fault);
             }
             FaultKind::Reset => self.inject_reset(node, &mut choice),
-            FaultKind::Storm => {
-                self.network.storms += 1;
-                self.reverse_later(index, FaultReversal { is_storm: true, ..FaultReversal::default() }, &fault);
-            }
+            FaultKind::Storm => self.inject_storm(index, &fault),
             FaultKind::Stall => self.inject_stall(node, &mut choice, &fault),
+            FaultKind::SlowDisks => self.inject_slow_disks(index, &mut choice, &fault),
             FaultKind::DiskError => {
                 self.coverage.count(Count::DiskError);
                 self.fail_disk_after(node, choice.below(12));
@@ -132,6 +132,18 @@ impl World {
         self.node_mut(node).stalled_until = until;
     }
 
+    fn inject_slow_disks(&mut self, index: usize, choice: &mut Random, fault: &PlannedFault) {
+        self.coverage.count(Count::SlowDisks);
+        let timeout = self.scenario.settings.election_timeout_ms * MILLIS;
+        let slow_per_mille = choice.pick(&[500, 1_000]);
+        let slowed: Vec<usize> = (0..self.nodes.len()).filter(|_| choice.chance(slow_per_mille)).collect();
+
+        for &node in &slowed {
+            self.node_mut(node).slow_sync = choice.between(timeout, 4 * timeout);
+        }
+        self.reverse_later(index, FaultReversal { slowed, ..FaultReversal::default() }, fault);
+    }
+
     fn plan_rollback(&mut self, index: usize, node: usize, fault: &PlannedFault) {
         if self.node(node).disk_state == DiskState::Sound {
             let rolls_back = Some((node, self.node(node).disk.copy()));
@@ -191,6 +203,9 @@ impl World {
         }
         for node in reversals.filled {
             self.node(node).disk.set_capacity(None);
+        }
+        for node in reversals.slowed {
+            self.node_mut(node).slow_sync = 0;
         }
         if let Some(node) = reversals.loses_power {
             self.lose_power(node, SECONDS);
@@ -426,6 +441,11 @@ impl World {
         self.reverse_later(index, FaultReversal { impaired, ..FaultReversal::default() }, fault);
     }
 
+    fn inject_storm(&mut self, index: usize, fault: &PlannedFault) {
+        self.network.storms += 1;
+        self.reverse_later(index, FaultReversal { is_storm: true, ..FaultReversal::default() }, fault);
+    }
+
     fn inject_reset(&mut self, node: usize, choice: &mut Random) {
         self.coverage.count(Count::LinkReset);
         for other in (0..self.nodes.len()).filter(|&other| other != node) {
@@ -467,6 +487,7 @@ impl World {
             let is_upgraded = std::mem::replace(&mut machine.supported_level, LATEST_LEVEL) == LATEST_LEVEL;
             machine.disk.set_capacity(None);
             machine.stalled_until = machine.stalled_until.min(now);
+            machine.slow_sync = 0;
             machine.disk.heal();
             if machine.paused_until > now {
                 machine.paused_until = now;

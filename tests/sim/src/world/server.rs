@@ -244,7 +244,7 @@ impl World {
 
             // The last round changes nothing that a checker looks at.
             if matches!(work.next, Next::Drain) && !is_stray {
-                self.check_round(node, process, &work);
+                self.check_round(node, process, clock, &work);
                 self.record_process(node, process);
                 self.copy_log(process);
             }
@@ -275,10 +275,10 @@ impl World {
         flow
     }
 
-    fn check_round(&mut self, node: usize, process: &Process, work: &Work<KvMachine>) {
+    fn check_round(&mut self, node: usize, process: &Process, clock: Instant, work: &Work<KvMachine>) {
         let step = Step { node, number: process.number, server: &process.server, work };
         let Self { nodes, network, scenario, checkers, coverage, .. } = self;
-        let surroundings = Surroundings { now: self.now, nodes, network, settings: &scenario.settings };
+        let surroundings = Surroundings { now: self.now, clock, nodes, network, settings: &scenario.settings };
 
         let verdict = checkers.observe(&step, surroundings, coverage);
         self.require(verdict);
