@@ -12,21 +12,21 @@ use crate::cluster::{Cluster, n};
 use crate::share::share;
 
 /// The time of a sync on each server's disk, in milliseconds.
-const SLOW_DISKS: [&[u64]; 13] = [
+const SLOW_DISKS: [&[u64]; 10] = [
     &[200, 200, 200],
     &[400, 400, 400],
     &[800, 800, 800],
     &[1, 400, 400],
     &[1, 800, 800],
-    &[1, 400, 800],
     &[400, 400, 400, 400, 400],
     &[800, 800, 800, 800, 800],
-    &[400, 400, 400, 600, 600],
     &[1, 1, 400, 400, 400],
     &[1, 1, 800, 800, 800],
     &[1, 1, 1, 800, 800],
-    &[1, 400, 400, 800, 800],
 ];
+
+/// Here a leader with the slowest disk is near the limit of its patience, and may rightly hand over at any time.
+const UNEQUALLY_SLOW_DISKS: [&[u64]; 3] = [&[1, 400, 800], &[400, 400, 400, 600, 600], &[1, 400, 400, 800, 800]];
 
 const COMMAND_EVERY_MS: u64 = 70;
 
@@ -135,7 +135,7 @@ impl Run {
 
 #[test]
 fn slow_disks_elect_a_leader() {
-    for sync_ms in SLOW_DISKS {
+    for sync_ms in SLOW_DISKS.into_iter().chain(UNEQUALLY_SLOW_DISKS) {
         for seed in 0..u64::from(share(46)) {
             let mut run = Run::new(sync_ms, seed);
             run.await_new_leader(&format!("formation with {sync_ms:?}, seed {seed}"));
