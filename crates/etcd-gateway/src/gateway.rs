@@ -100,14 +100,6 @@ impl Gateway {
         self
     }
 
-    /// The same gateway, which calls `on_snapshot` whenever it has sent one. For `raftd` too.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_snapshot_hook(self, on_snapshot: impl Fn() + Send + Sync + 'static) -> Self {
-        self.node.on_snapshot.get_or_init(|| Box::new(on_snapshot));
-        self
-    }
-
     /// Starts the thread for snapshots now, instead of at the first one. For `raftd` too.
     #[doc(hidden)]
     pub fn start_thread(&self) -> std::io::Result<()> {

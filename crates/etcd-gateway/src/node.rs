@@ -110,8 +110,6 @@ pub(crate) struct LocalNode {
     pub(crate) election_timeout: OnceLock<Duration>,
     /// Set if the operator trusts the network with passwords.
     pub(crate) allows_plaintext: OnceLock<()>,
-    /// Called when a snapshot has been sent.
-    pub(crate) on_snapshot: OnceLock<Box<dyn Fn() + Send + Sync>>,
     /// Held while a snapshot is prepared and sent.
     pub(crate) exporting: tokio::sync::Mutex<()>,
     /// Writes and reads the file of a snapshot.
@@ -135,7 +133,6 @@ impl LocalNode {
             max_txn_operations: OnceLock::new(),
             election_timeout: OnceLock::new(),
             allows_plaintext: OnceLock::new(),
-            on_snapshot: OnceLock::new(),
             exporting: tokio::sync::Mutex::default(),
             export_thread: Workers::new("raftd-export", 1),
         })

@@ -1,6 +1,6 @@
 //! Between raftd's state and etcd's snapshots (ADR 0047). For `raftd`, and not covered by the promise of compatibility.
 //!
-//! Both directions keep keys with their revisions and versions, leases, roles and users. Neither keeps the history.
+//! Both directions keep keys with their revisions and versions, leases, roles, users and the data of Redis clients. Neither keeps the history.
 
 mod export;
 mod password;

@@ -45,6 +45,13 @@ impl KvMachine {
         Self { store, redis: State::default(), was_redis: false, levels: FeatureLevels::up_to(FEATURE_LEVEL) }
     }
 
+    /// Replaces the data of Redis clients.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_redis(self, redis: State) -> Self {
+        Self { redis, ..self }
+    }
+
     /// Limits the cluster to this feature level, if one is given.
     #[must_use]
     pub fn held_at(self, level: Option<u32>) -> Self {

@@ -1,7 +1,10 @@
 //! The data of Redis clients is in the log, in snapshots and in backups.
 
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
 use raftd_tests::patience::until;
 use raftd_tests::{Cluster, Node, Redis, http, raftd};
+use serde_json::Value;
 
 use super::{STEADY, roles};
 
@@ -68,13 +71,24 @@ fn a_node_that_was_away_gets_the_data_in_a_snapshot() {
     assert_eq!(Redis::ready(&address).eval(CONTENTS), EXPECTED);
 }
 
+/// What `etcdctl snapshot save` gets.
+fn snapshot_of_etcd(address: &str) -> Vec<u8> {
+    let (_, responses) = http::post(address, "/v3/maintenance/snapshot", &[], "{}").unwrap();
+    let blob = |line| {
+        let response: Value = serde_json::from_str(line).unwrap();
+        BASE64_STANDARD.decode(response["result"]["blob"].as_str().unwrap()).unwrap()
+    };
+    responses.lines().flat_map(blob).collect()
+}
+
 #[test]
-fn a_backup_and_a_recovery_have_the_data() {
+fn every_backup_and_a_recovery_have_the_data() {
     let mut cluster = Cluster::start_with(1, &["--snapshot-threshold", "1MiB"]);
     fill(&mut Redis::ready(&cluster.address(1)));
-    let [backup, old, new] =
-        ["backup", "n1", "n7"].map(|name| cluster.folder().join(name).to_str().unwrap().to_owned());
+    let [backup, of_etcd, old, new] =
+        ["backup", "etcd.db", "n1", "n7"].map(|name| cluster.folder().join(name).to_str().unwrap().to_owned());
     cluster.ctl().run(&["backup", &backup]).done();
+    std::fs::write(&of_etcd, snapshot_of_etcd(&cluster.address(1))).unwrap();
     cluster.node(1).terminate();
     let verified = tool(&["verify", "--data-dir", &old]);
     assert!(verified.contains("sound=true"));
@@ -84,12 +98,14 @@ fn a_backup_and_a_recovery_have_the_data() {
     assert!(verified.contains(summary), "{verified}");
 
     let (member, address) = (cluster.member(7), cluster.address(7));
-    let restore = ["restore", "--from", &backup, "--data-dir", &new];
-    for words in [&restore[..], &["recover", "--data-dir", &old, "--into", &new, "--yes"]] {
+    let restore = |file| ["restore", "--from", file, "--data-dir", &new];
+    for words in [&restore(&backup)[..], &restore(&of_etcd), &["recover", "--data-dir", &old, "--into", &new, "--yes"]]
+    {
         assert!(tool(&[words, &["--id", "7", "--cluster", &member]].concat()).contains(summary));
         let mut node = Node::new(cluster.folder(), 7, &["--listen", &address]);
         node.start();
         assert_eq!(Redis::ready(&address).eval(CONTENTS), EXPECTED);
+        assert_eq!(Redis::ready(&address).ask("RPUSH list c"), "3");
         node.terminate();
         std::fs::remove_dir_all(&new).unwrap();
     }
@@ -100,14 +116,4 @@ fn redis_clients_wait_for_their_feature_level() {
     let cluster = Cluster::start_with(1, &["--max-feature-level", "4"]);
     let reply = Redis::connect(&cluster.address(1)).unwrap().ask("SET a 1");
     assert!(reply.starts_with("LOADING Redis clients need feature level 5"), "{reply}");
-}
-
-#[test]
-fn a_snapshot_in_the_format_of_etcd_warns_that_it_leaves_the_data_out() {
-    let mut cluster = Cluster::start(1);
-    let address = cluster.address(1);
-    fill(&mut Redis::ready(&address));
-
-    assert_eq!(http::post(&address, "/v3/maintenance/snapshot", &[], "{}").unwrap().0, 200);
-    cluster.node(1).wait_for_log("leaves out the data of Redis clients");
 }

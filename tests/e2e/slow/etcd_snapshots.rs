@@ -9,8 +9,9 @@ use raftd_local::ports::Ports;
 use raftd_local::skips::has_or_skips;
 use raftd_tests::etcd::{Etcd, spawn_member};
 use raftd_tests::etcdctl::Etcdctl;
+use raftd_tests::patience::until;
 use raftd_tests::programs::{folder, output_of};
-use raftd_tests::{Node, raftd};
+use raftd_tests::{Node, Redis, raftd};
 use serde_json::{Value, json};
 
 /// Keys of all sizes with a history, leases, roles and users.
@@ -109,6 +110,14 @@ fn start_restored_etcd(folder: &Path, file: &str, ports: &Ports) -> (Node, Etcdc
     (spawn_member("etcd-3.5", folder, &address, &peers, &[]), Etcdctl::new(&address, folder))
 }
 
+fn redis(ports: &Ports, id: u64) -> Redis {
+    let logged_in = || {
+        let mut redis = Redis::connect(&ports.address(id)).ok()?;
+        (redis.ask("AUTH root first") == "OK").then_some(redis)
+    };
+    until(logged_in, Option::is_some).unwrap()
+}
+
 fn there_and_back(program: &str) {
     if !["etcdctl", "etcdutl", "etcd-3.5"].into_iter().all(has_or_skips) {
         return;
@@ -125,6 +134,7 @@ fn there_and_back(program: &str) {
     assert!(ours.run("snapshot save denied.db --user=app:second", "").is_err());
     ours.done("put app/z 3 --user=app:second");
     ours.done("del app/a --user=app:second");
+    assert_eq!(redis(&ports, 1).ask("SETRANGE long 2000000 x"), "2000001");
     ours.done("snapshot save second.db --user=root:first");
     let status =
         output_of(Command::new("etcdutl").current_dir(folder).args(["snapshot", "status", "second.db", "-wjson"]));
@@ -132,6 +142,7 @@ fn there_and_back(program: &str) {
 
     let (_second, again) = start_restored(folder, "second.db", 2, &ports);
     assert_same_state(&again, &ours);
+    assert_eq!(redis(&ports, 2).ask("STRLEN long"), "2000001");
     let (_etcd, back) = start_restored_etcd(folder, "second.db", &ports);
     assert_same_state(&back, &ours);
     assert!(revision(&back) == revision(&ours));
@@ -145,8 +156,9 @@ fn there_and_back(program: &str) {
     output_of(Command::new("etcdutl").current_dir(folder).args(["snapshot", "status", "third.db"]));
     let (_third, last) = start_restored(folder, "third.db", 3, &ports);
     assert_same_state(&last, &back);
+    assert_eq!(redis(&ports, 3).ask("STRLEN long"), "2000001", "etcd keeps the bucket that it does not know");
 
-    let sound = fs::read(folder.join("first.db")).unwrap();
+    let sound = fs::read(folder.join("second.db")).unwrap();
     let flipped = [&sound[..30_000], &[!sound[30_000]], &sound[30_001..]].concat();
     for (damaged, reason) in [(&sound[..sound.len() / 2], "no checksum"), (&flipped[..], "not that of its bytes")] {
         fs::write(folder.join("damaged.db"), damaged).unwrap();

@@ -12,7 +12,7 @@ const PAGE_END: &[u8] = b"\xffend";
 
 /// Whatever is accepted is a store whose own snapshots can be restored.
 pub fn etcd_snapshot(bytes: &[u8]) {
-    drop(restore(&bytes.to_vec()));
+    drop(restore(&bytes.to_vec(), |_| Ok(())));
     let (mut file, mut rest) = (Vec::new(), bytes);
     while !rest.is_empty() && file.len() < 64 * PAGE_BYTES {
         let end = rest.windows(PAGE_END.len()).position(|window| window == PAGE_END).unwrap_or(rest.len());
@@ -21,7 +21,7 @@ pub fn etcd_snapshot(bytes: &[u8]) {
         rest = rest.get(end + PAGE_END.len()..).unwrap_or_default();
     }
     file.extend(digest(&SHA256, &file).as_ref());
-    let Ok(store) = restore(&file) else { return };
+    let Ok(store) = restore(&file, |_| Ok(())) else { return };
     let mut restoring = RestoringStore::new(Limits::default());
     restoring.push(&snapshot::write(&store)).expect("a store writes valid snapshots");
     assert_eq!(restoring.finish().map(|twin| twin.state_hash()), Ok(store.recompute_hash()));

@@ -72,6 +72,17 @@ impl<'a> Snapshot<'a> {
             if is_present.next() == Some(&true) { visit(decode(records::KEYS, value)?) } else { Ok(()) }
         })
     }
+
+    /// Visits the blocks of Redis data in order. Only a snapshot that comes from raftd has any.
+    ///
+    /// # Errors
+    /// As [`Self::for_each_key`].
+    pub fn for_each_redis_block(
+        &self,
+        mut visit: impl FnMut(&[u8]) -> Result<(), SnapshotError>,
+    ) -> Result<(), SnapshotError> {
+        self.database.for_each(records::REDIS, &mut |_, block| visit(&block))
+    }
 }
 
 /// Returns the size of the database before the checksum.

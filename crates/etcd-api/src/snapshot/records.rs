@@ -13,6 +13,8 @@ pub(super) const USERS: &str = "authUsers";
 pub(super) const ROLES: &str = "authRoles";
 /// They describe the cluster that a snapshot is from, which a restore replaces.
 pub(super) const OF_THE_CLUSTER: [&str; 4] = ["alarm", "cluster", "members", "members_removed"];
+/// Our own, for the data of Redis clients: the blocks that a backup has for it, by their numbers. etcd keeps it, and never reads it.
+pub(super) const REDIS: &str = "raftdRedis";
 
 /// In [`META`]: up to which revision the history is compacted, or about to be.
 pub(super) const COMPACTIONS: [&str; 2] = ["finishedCompactRev", "scheduledCompactRev"];

@@ -63,6 +63,28 @@ fn what_is_written_is_read_with_trees_of_every_depth() {
 }
 
 #[test]
+fn blocks_of_redis_data_come_back_in_order() {
+    let blocks = Vec::from_iter((0..600).map(|number| vec![number as u8; 1 + number * 37]));
+    let mut writer = SnapshotWriter::new(tempfile::tempfile().unwrap());
+    for block in &blocks {
+        writer.put_redis_block(block).unwrap();
+    }
+    writer.put(&item(1, 5)).unwrap();
+    let mut file = Vec::new();
+    let checksum = writer.finish(&Contents { revision: 2, ..Contents::default() }, |_| &mut file).unwrap();
+    file.extend(checksum);
+
+    let mut found = Vec::new();
+    let collect = |block: &[u8]| {
+        found.push(block.to_vec());
+        Ok(())
+    };
+    Snapshot::open(&file).unwrap().for_each_redis_block(collect).unwrap();
+    assert!(found == blocks);
+    assert_eq!(read(&file).unwrap().0, [item(1, 5)]);
+}
+
+#[test]
 fn a_damaged_or_foreign_file_is_refused_with_the_reason() {
     let sound = file(&[item(1, 1), item(2, 1)], &Contents { revision: 2, ..Contents::default() });
     let database = &sound[..sound.len() - 32];

@@ -1,6 +1,7 @@
 //! Writes a snapshot whose history is compacted up to its revision.
 //!
 //! etcd orders keys by their revisions, and they arrive in any order. So they wait in a file, and only their places are in memory.
+//! So do the blocks of Redis data.
 
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
@@ -18,6 +19,8 @@ pub struct SnapshotWriter {
     spool: BufWriter<File>,
     spooled_bytes: u64,
     changes: Vec<Change>,
+    /// The offset in the spool and the size of each.
+    redis_blocks: Vec<(u64, usize)>,
 }
 
 /// The place of a key in the spool.
@@ -35,10 +38,16 @@ struct History<'a> {
     changes: &'a [Change],
 }
 
+/// The bucket of the Redis data.
+struct RedisBlocks<'a> {
+    spool: &'a File,
+    places: &'a [(u64, usize)],
+}
+
 impl SnapshotWriter {
-    /// `spool` is an empty file, which grows to the size of the keys and values.
+    /// `spool` is an empty file, which grows to the size of the data.
     pub fn new(spool: File) -> Self {
-        Self { spool: BufWriter::new(spool), spooled_bytes: 0, changes: Vec::new() }
+        Self { spool: BufWriter::new(spool), spooled_bytes: 0, changes: Vec::new(), redis_blocks: Vec::new() }
     }
 
     /// Adds a key that exists.
@@ -57,12 +66,30 @@ impl SnapshotWriter {
         self.add(revision, &KeyValue { key, ..KeyValue::default() }, true)
     }
 
+    /// Adds the next block of Redis data.
+    ///
+    /// # Errors
+    /// As [`Self::put`].
+    pub fn put_redis_block(&mut self, block: &[u8]) -> io::Result<()> {
+        let offset = self.spool(block)?;
+        self.redis_blocks.push((offset, block.len()));
+        Ok(())
+    }
+
     fn add(&mut self, revision: i64, item: &KeyValue, is_deletion: bool) -> io::Result<()> {
         let record = item.encode_to_vec();
         let size_bytes = u32::try_from(record.len()).map_err(io::Error::other)?;
-        self.changes.push(Change { revision, offset: self.spooled_bytes, size_bytes, is_deletion });
-        self.spooled_bytes += u64::from(size_bytes);
-        self.spool.write_all(&record)
+        let offset = self.spool(&record)?;
+        self.changes.push(Change { revision, offset, size_bytes, is_deletion });
+        Ok(())
+    }
+
+    /// Appends to the spool, and returns the offset.
+    fn spool(&mut self, bytes: &[u8]) -> io::Result<u64> {
+        let offset = self.spooled_bytes;
+        self.spool.write_all(bytes)?;
+        self.spooled_bytes += bytes.len() as u64;
+        Ok(offset)
     }
 
     /// Writes the database to what `open` returns for its size. Returns the checksum, which must follow it.
@@ -76,11 +103,18 @@ impl SnapshotWriter {
         }
         self.spool.flush()?;
         self.changes.sort_unstable_by_key(|change| (change.revision, change.offset));
-        let (history, others) =
-            (History { spool: self.spool.get_ref(), changes: &self.changes }, small_buckets(contents));
+
+        let spool = self.spool.get_ref();
+        let history = History { spool, changes: &self.changes };
+        let redis = RedisBlocks { spool, places: &self.redis_blocks };
+        let others = small_buckets(contents);
         let mut buckets: Vec<(&str, &dyn Items)> = vec![(records::KEYS, &history)];
         buckets.extend(others.iter().map(|(name, items)| (*name, items as &dyn Items)));
+        if redis.count() > 0 {
+            buckets.push((records::REDIS, &redis));
+        }
         buckets.sort_unstable_by_key(|(name, _)| *name);
+
         let mut out = Hashing { out: open(bolt::size_bytes(&buckets)), hash: Context::new(&SHA256) };
         bolt::write(&buckets, &mut out)?;
         out.flush()?;
@@ -129,10 +163,37 @@ impl Items for History<'_> {
     }
 
     fn append_value(&self, item: usize, out: &mut Vec<u8>) -> io::Result<()> {
-        let (Change { offset, size_bytes, .. }, start) = (self.change(item), out.len());
-        out.resize(start + size_bytes as usize, 0);
-        self.spool.read_exact_at(out.split_at_mut(start).1, offset)
+        let Change { offset, size_bytes, .. } = self.change(item);
+        append_from(self.spool, offset, size_bytes as usize, out)
     }
+}
+
+impl RedisBlocks<'_> {
+    fn place(&self, item: usize) -> (u64, usize) {
+        *self.places.get(item).expect("there are as many items as blocks")
+    }
+}
+
+impl Items for RedisBlocks<'_> {
+    fn count(&self) -> usize {
+        self.places.len()
+    }
+
+    fn head(&self, item: usize) -> (Vec<u8>, usize) {
+        let (_, size_bytes) = self.place(item);
+        ((item as u64).to_be_bytes().to_vec(), size_bytes)
+    }
+
+    fn append_value(&self, item: usize, out: &mut Vec<u8>) -> io::Result<()> {
+        let (offset, size_bytes) = self.place(item);
+        append_from(self.spool, offset, size_bytes, out)
+    }
+}
+
+fn append_from(spool: &File, offset: u64, size_bytes: usize, out: &mut Vec<u8>) -> io::Result<()> {
+    let start = out.len();
+    out.resize(start + size_bytes, 0);
+    spool.read_exact_at(out.split_at_mut(start).1, offset)
 }
 
 struct Hashing<W> {

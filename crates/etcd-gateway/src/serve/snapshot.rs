@@ -25,7 +25,7 @@ pub(crate) async fn save(call: Call, mut requests: RequestStream, mut sink: Sink
     // As in etcd, a node that has lost its leader saves what it has.
     let consistency = if call.view.is_cut_off() { Consistency::Local } else { Consistency::Linearizable };
     let client = call.own_client()?;
-    // Each takes as much disk space as the keys.
+    // Each takes as much disk space as the data.
     let _alone = call.node.exporting.lock().await;
     let mut backup = client.backup(consistency).await.map_err(|error| call.failure(error))?;
     let directory = call.node.spool.get().cloned().unwrap_or_else(std::env::temp_dir);
@@ -43,7 +43,6 @@ pub(crate) async fn save(call: Call, mut requests: RequestStream, mut sink: Sink
         Ok(())
     };
     let (checksum, ()) = tokio::try_join!(run_on(thread, move || export.finish(open)), send)?;
-    call.node.on_snapshot.get().inspect(|on_snapshot| on_snapshot());
     sink.send(&SnapshotResponse { blob: checksum.into(), ..SnapshotResponse::default() }).await
 }
 
@@ -53,7 +52,7 @@ async fn run_on<T: Send + 'static>(
 ) -> Result<T, Status> {
     let failed = |error| {
         let message =
-            format!("cannot write the snapshot: {error}; the data directory needs room for a copy of the keys");
+            format!("cannot write the snapshot: {error}; the data directory needs room for a copy of the data");
         Status::new(Code::Internal, message)
     };
     let not_run = |error| Status::new(Code::Unavailable, format!("cannot write the snapshot: {error}"));

@@ -19,7 +19,7 @@ pub struct Export {
 }
 
 impl Export {
-    /// `spool` is an empty file, which grows to the size of the keys and values.
+    /// `spool` is an empty file, which grows to the size of the data.
     pub fn new(spool: File) -> Self {
         Self { reader: SnapshotReader::new(Limits::default()), writer: SnapshotWriter::new(spool) }
     }
@@ -29,7 +29,15 @@ impl Export {
     /// # Errors
     /// If they are damaged, or the spool cannot be written.
     pub fn push(&mut self, piece: &[u8]) -> io::Result<()> {
-        self.reader.push(piece).map_err(io::Error::other)?.into_iter().try_for_each(|change| match change.current {
+        let mut spooled = Ok(());
+        let changes = self.reader.push_with_annex(piece, &mut |block| {
+            if spooled.is_ok() {
+                spooled = self.writer.put_redis_block(block);
+            }
+        });
+        spooled?;
+
+        changes.map_err(io::Error::other)?.into_iter().try_for_each(|change| match change.current {
             Some(item) => self.writer.put(&key_value(item)),
             None => self.writer.delete(change.key, number(change.revision.0)),
         })

@@ -13,11 +13,15 @@ use kv_store::{FEATURE_LEVEL, Keys, KvStore, LeaseId, Revision};
 use super::password;
 use crate::translate::{auth, keys, lease_id};
 
-/// Builds the store that a snapshot holds. It continues far above the snapshot's revision.
+/// Builds the store that a snapshot holds. It continues far above the snapshot's revision. `redis` gets the blocks of its
+/// Redis data, in order.
 ///
 /// # Errors
 /// If the file is damaged, or holds something that raftd cannot.
-pub fn restore(source: &dyn Source) -> Result<KvStore, SnapshotError> {
+pub fn restore(
+    source: &dyn Source,
+    redis: impl FnMut(&[u8]) -> Result<(), SnapshotError>,
+) -> Result<KvStore, SnapshotError> {
     let (snapshot, mut store) = (Snapshot::open(source)?, KvStore::default());
     let contents = snapshot.contents();
     let nothing = Import { source_revision: Revision(contents.revision.cast_unsigned()), ..Import::default() };
@@ -45,6 +49,7 @@ pub fn restore(source: &dyn Source) -> Result<KvStore, SnapshotError> {
         let what = change.to_string();
         store.load_users(change).map_err(|error| beyond(format_args!("its users and roles ({what})"), error))?;
     }
+    snapshot.for_each_redis_block(redis)?;
     Ok(store)
 }
 

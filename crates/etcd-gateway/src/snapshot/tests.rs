@@ -43,7 +43,7 @@ fn a_store_comes_back_in_full_with_what_etcd_does_not_have() {
     let (mut export, mut file) = (Export::new(tempfile::tempfile().unwrap()), Vec::new());
     backup(&store).chunks(7).for_each(|piece| export.push(piece).unwrap());
     let checksum = export.finish(|_| &mut file).unwrap();
-    let restored = restore(&[file, checksum].concat()).unwrap();
+    let restored = restore(&[file, checksum].concat(), |_| Ok(())).unwrap();
 
     assert!(restored.revision() > store.revision() && restored.is_auth_enabled());
     assert_eq!(restored.state_hash(), store.state_hash());

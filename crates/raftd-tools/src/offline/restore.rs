@@ -10,7 +10,6 @@ use etcd_api::snapshot;
 use flate2::bufread::MultiGzDecoder;
 use kv_client::file_kinds;
 use kv_service::KvMachine;
-use kv_store::KvStore;
 use raft_core::LogIndex;
 use raft_node::StateMachine;
 
@@ -64,7 +63,7 @@ impl Input {
     }
 
     fn read(self) -> Result<KvMachine, ToolError> {
-        if snapshot::is_snapshot(&self.start) { self.read_of_etcd().map(KvMachine::of) } else { self.read_backup() }
+        if snapshot::is_snapshot(&self.start) { self.read_of_etcd() } else { self.read_backup() }
     }
 
     fn read_backup(self) -> Result<KvMachine, ToolError> {
@@ -92,7 +91,7 @@ impl Input {
         })
     }
 
-    fn read_of_etcd(self) -> Result<KvStore, ToolError> {
+    fn read_of_etcd(self) -> Result<KvMachine, ToolError> {
         let Self { name, start, rest } = self;
         // Its pages are not read in order.
         let file = match rest {
@@ -105,7 +104,7 @@ impl Input {
                 copy
             }
         };
-        etcd_gateway::snapshot::restore(&file).map_err(|error| match error {
+        machine_in(&file).map_err(|error| match error {
             snapshot::SnapshotError::Io(error) => unreadable(&name, error),
             snapshot::SnapshotError::Invalid(reason) => ToolError::damaged(format!(
                 "{name} cannot be restored as a snapshot of etcd: {reason}; nothing was created. Use another snapshot"
@@ -121,6 +120,15 @@ impl Rest {
             Self::Unpacked(unpacked) => unpacked,
         }
     }
+}
+
+/// Reads both stores from a snapshot in etcd's format.
+fn machine_in(file: &File) -> Result<KvMachine, snapshot::SnapshotError> {
+    let invalid = |error: redis_state::SnapshotError| snapshot::SnapshotError::Invalid(error.to_string());
+
+    let mut redis = redis_state::Restoring::default();
+    let store = etcd_gateway::snapshot::restore(file, |block| redis.push(block).map_err(invalid))?;
+    Ok(KvMachine::of(store).with_redis(redis.finish().map_err(invalid)?))
 }
 
 fn read_start(bytes: &mut impl Read) -> io::Result<Vec<u8>> {

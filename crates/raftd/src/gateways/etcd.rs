@@ -15,13 +15,13 @@ use kv_client::{Client, Credentials};
 use kv_service::Observer;
 use raft_node::Caller;
 use raft_node::metrics::Limit;
-use tracing::{debug, warn};
+use tracing::debug;
 
 use self::metrics::EtcdCalls;
 use super::gateway::{Gateway, Shutdown};
 use crate::clients::admission::{Refusal, Restriction};
 use crate::clients::requests::Requests;
-use crate::clients::{Clients, Cluster, LocalClientError, LocalClients, Protocol};
+use crate::clients::{Clients, LocalClientError, LocalClients, Protocol};
 use crate::config::{Budget, Buffer, Config};
 use crate::exit::RunError;
 use crate::http::{self, Guards, RequestBody, Visit};
@@ -70,12 +70,10 @@ impl Etcd {
             let connected = connect(&local, caller, credentials);
             connected.inspect_err(|error| debug!("no client for a call of the etcd API: {error}")).ok()
         });
-        let cluster = Arc::clone(&clients.cluster);
         let mut gateway = etcd_gateway::Gateway::with_stream_slots(connect, clients.local.stream_slots())
             .with_max_bytes(max_bytes)
             .with_election_timeout(config.timers().election_timeout_min)
-            .serving(config.data_dir().to_owned(), calls.clone().map(|calls| calls as _))
-            .with_snapshot_hook(move || drop(tokio::spawn(warn_of_redis(Arc::clone(&cluster)))));
+            .serving(config.data_dir().to_owned(), calls.clone().map(|calls| calls as _));
         if settings.allow_plaintext_passwords {
             gateway = gateway.with_plaintext_passwords();
         }
@@ -193,15 +191,4 @@ fn connect(
     let builder = local.for_caller(&caller, credentials)?.timeout(local.timeout.max(MIN_TIMEOUT));
     let is_shared = theirs.address.is_none();
     Ok(if is_shared { builder } else { builder.one_shot() }.build()?)
-}
-
-async fn warn_of_redis(cluster: Arc<Cluster>) {
-    let Some(node) = cluster.node() else { return };
-    let has_redis_data = node.with_service(|_, replica| replica.machine().redis().tree().size_bytes() > 0).await;
-    if has_redis_data == Some(true) {
-        warn!(
-            target: "raftd::http::routes",
-            "a snapshot in etcd's format was saved, which leaves out the data of Redis clients; `raftctl backup` saves all"
-        );
-    }
 }
