@@ -129,7 +129,9 @@ fn a_stopped_archiver_catches_up_from_the_kept_log_and_otherwise_leaves_a_gap() 
         assert!(exported(&cluster, "latest").contains("last"));
         if gaps == "0" {
             archive.done("verify");
+            archive.done("log");
         } else {
+            archive.refuses("log --deletions", 4, "writes are missing");
             archive.refuses("verify", 4, "has a gap after index");
             archive.refuses(&format!("extract --index {missed} missed"), 2, "in a gap");
         }

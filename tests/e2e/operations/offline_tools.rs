@@ -64,6 +64,28 @@ fn verify_finds_a_flipped_bit_in_each_kind_of_file() {
     assert_eq!(run(&["verify", "--data-dir", name]).code, 0);
 }
 
+#[test]
+fn a_comparison_fails_unless_the_states_are_equal() {
+    let stopped_after = |last: &str| {
+        let mut cluster = Cluster::start(1);
+        cluster.node(1).wait_for_log(&format!("feature level {}", kv_store::FEATURE_LEVEL));
+        let mut script = cluster.ctl().script();
+        for line in ["set a 1", "set b 1", last] {
+            script.ask(line);
+        }
+        script.finish();
+        cluster.node(1).terminate();
+        cluster
+    };
+    let mut clusters = ["del a", "del b"].map(stopped_after);
+    let [one, other] = clusters.each_mut().map(|cluster| cluster.node(1).data().to_str().unwrap());
+
+    let unequal = run(&["replay", "--data-dir", one, "--diff", other]);
+    assert!(unequal.code == 1 && unequal.stdout.ends_with("equal=false\n"), "{}{}", unequal.stdout, unequal.stderr);
+    let equal = run(&["replay", "--data-dir", one, "--diff", other, "--to", "1"]);
+    assert!(equal.code == 0 && equal.stdout.ends_with("equal=true\n"), "{}{}", equal.stdout, equal.stderr);
+}
+
 /// Flips a bit of the entry that wrote `value`, in a stopped node's log.
 fn corrupt_entry(data: &Path, value: &str) {
     let (path, at) = crate::cli::exit_codes::find(data, value.as_bytes()).unwrap();

@@ -38,11 +38,26 @@ pub(super) fn run(timeline: &Timeline, flags: &LogFlags) -> Result<(), ToolError
         return Err(ToolError::Usage(format!("--since ({since}) is later than --until ({until}); swap them")));
     }
     let mut shown = 0;
-    Catalog::with_current(timeline, |catalog| print_after(&mut shown, &Calendar::read(timeline, catalog)?, flags))
+    let mut has_gap = false;
+    Catalog::with_current(timeline, |catalog| {
+        print_after(&mut shown, &mut has_gap, &Calendar::read(timeline, catalog)?, flags)
+    })?;
+
+    if has_gap {
+        return Err(ToolError::damaged(
+            "writes are missing from this list, because the archive has a gap in this period",
+        ));
+    }
+    Ok(())
 }
 
 /// Prints the lines after the index `shown`, and advances that. If a time is ambiguous, all lines that it may cover are printed.
-fn print_after(shown: &mut u64, calendar: &Calendar<'_>, flags: &LogFlags) -> Result<(), ToolError> {
+fn print_after(
+    shown: &mut u64,
+    has_gap: &mut bool,
+    calendar: &Calendar<'_>,
+    flags: &LogFlags,
+) -> Result<(), ToolError> {
     let Calendar { timeline, catalog, clocks } = calendar;
     *shown = calendar.start_for(flags.since)?.max(*shown);
     let until = flags.until.map(|until| calendar.locate(until)).transpose()?;
@@ -72,6 +87,7 @@ fn print_after(shown: &mut u64, calendar: &Calendar<'_>, flags: &LogFlags) -> Re
             break;
         }
         if period.last < catalog.last_index() {
+            *has_gap = true;
             note(format_args!("the archive has a gap after {}", clocks.moment(replay.last, replay.label)));
         }
     }

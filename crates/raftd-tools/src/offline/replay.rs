@@ -5,7 +5,7 @@
 //! key="a" value="1" create_revision=1 mod_revision=1 version=1
 //! ```
 //! `get` adds one line (`found=false key=".."` if the key does not exist), `scan` one per key. `--diff` prints both
-//! states, a line for each key that differs, and `equal=true` or `equal=false`.
+//! states, a line for each key that differs, and `equal=true` or `equal=false`, which is exit status 1.
 //!
 //! Two logs with an entry of the same term at an index are equal up to there (§3.5, Log Matching), so the states must
 //! be equal, too. With different terms at least one of the entries is not committed.
@@ -54,7 +54,7 @@ pub(super) fn run(AllReplayFlags { flags, backup }: &AllReplayFlags) -> Result<(
                     "the entries at index {to} have different terms: at least one of them is not committed"
                 ));
             }
-            to_stdout(|output| print_difference(output, [&ours, &theirs]))
+            compare([&ours, &theirs])
         }
         None => {
             let to = chosen_index(flags.to, stopped.last_index());
@@ -193,23 +193,38 @@ impl fmt::Display for ItemText<'_> {
     }
 }
 
+/// Prints how two states differ, and fails if they do, even if nobody reads the output to its end.
+fn compare(states @ [ours, theirs]: [&State<'_>; 2]) -> Result<(), ToolError> {
+    // Equal keys can be the result of different histories, which the hash does not show.
+    let is_equal = ours.machine.revision() == theirs.machine.revision()
+        && ours.machine.state_hash() == theirs.machine.state_hash()
+        && ours.machine.store().auth() == theirs.machine.store().auth()
+        && ours.items(b"").eq(theirs.items(b""));
+
+    to_stdout(|output| {
+        print_difference(output, states)?;
+        writeln!(output, "equal={is_equal}")
+    })?;
+    if is_equal {
+        Ok(())
+    } else {
+        Err(ToolError::failed(format!("the states at index {} differ", ours.position.index)))
+    }
+}
+
 fn print_difference(output: &mut dyn Write, states: [&State<'_>; 2]) -> io::Result<()> {
     for (number, state) in (1..).zip(states) {
         writeln!(output, "dir={number} path={} {state}", Quoted(state.directory.as_os_str().as_bytes()))?;
     }
     let [ours, theirs] = states;
-    let mut is_equal = ours.machine.store().state_hash() == theirs.machine.store().state_hash();
     if ours.machine.store().auth() != theirs.machine.store().auth() {
-        is_equal = false;
         writeln!(output, "users_and_roles=differ")?;
     }
     if ours.machine.redis().hash() != theirs.machine.redis().hash() {
-        is_equal = false;
         writeln!(output, "redis=differs")?;
     }
     let pairs = Pairs { ours: ours.items(b"").peekable(), theirs: theirs.items(b"").peekable() };
     for (ours, theirs) in pairs.filter(|(ours, theirs)| ours != theirs) {
-        is_equal = false;
         match (ours, theirs) {
             (Some(ours), Some(theirs)) => writeln!(
                 output,
@@ -225,7 +240,7 @@ fn print_difference(output: &mut dyn Write, states: [&State<'_>; 2]) -> io::Resu
             (None, None) => {}
         }
     }
-    writeln!(output, "equal={is_equal}")
+    Ok(())
 }
 
 /// Merges two ordered sequences of items by key.
