@@ -5,6 +5,7 @@
 
 use std::fs::{self, File};
 use std::io::Write as _;
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::PathBuf;
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
@@ -113,11 +114,12 @@ impl Disk {
         let mut record = BytesMut::new();
         write_record(&Frame::new(FrameKind::Raft, &(self.identity, &self.state), self.snapshot.clone()), &mut record)?;
 
-        let mut file = File::create(self.folder.join("log.new"))?;
+        let new = self.folder.join("log.new");
+        let mut file = File::options().write(true).create(true).truncate(true).mode(0o600).open(&new)?;
         file.write_all(&record)?;
         file.sync_all()?;
 
-        fs::rename(self.folder.join("log.new"), self.folder.join("log"))?;
+        fs::rename(new, self.folder.join("log"))?;
         self.lock.sync_all()?;
 
         self.appended_bytes = 0;

@@ -1,6 +1,7 @@
 //! What `mini-raftd` does with a torn, corrupt or emptied disk.
 
 use std::fs;
+use std::os::unix::fs::PermissionsExt;
 
 use super::nodes::{Nodes, error_of};
 
@@ -16,6 +17,12 @@ fn stopped_after_two_writes() -> (Nodes, Vec<u8>, usize) {
 
     let file = fs::read(nodes.path("n1/log")).unwrap();
     (nodes, file, last_record)
+}
+
+#[test]
+fn only_its_owner_may_read_the_log() {
+    let (nodes, ..) = stopped_after_two_writes();
+    assert_eq!(fs::metadata(nodes.path("n1/log")).unwrap().permissions().mode() & 0o777, 0o600);
 }
 
 #[test]
