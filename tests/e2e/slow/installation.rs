@@ -43,6 +43,16 @@ cd ~/prod/clients/prometheus
 curl -sS --cacert ca.pem --cert client.pem --key client-key.pem https://10.0.0.1:7001/metrics | grep ^raftd_server_has_leader
 "#;
 
+/// To a clock that is a year ahead, all backups look old.
+const OLD_BACKUPS: &str = r#"
+backups=$HOSTS/10.0.0.4/var/lib/raftd-backup
+rm "$backups"/*.raftd
+for day in $(seq 20); do touch -d "$((365 + day)) days ago" "$backups/$day.raftd"; done
+ssh root@10.0.0.4 "systemctl start raftd-backup"
+echo "backups left: $(ls "$backups" | wc -l)"
+echo modes: $(stat -c %a "$HOSTS"/10.0.0.4/etc/raftd/{archive,backup}.env)
+"#;
+
 /// The commands in one section of a page.
 fn commands(page: &str, heading: &str) -> String {
     let page = document(&format!("operate/{page}.md"));
@@ -70,6 +80,7 @@ fn the_manual_leads_to_a_secured_cluster_and_back_from_a_flushall() {
         MISTAKE,
         &undo,
         CHECKS,
+        OLD_BACKUPS,
     ];
     let port = |id| ports.address(id).replace("127.0.0.1", "");
     let commands = steps.concat().replace("10.0.0.", "127.0.0.").replace(":7001", &port(1)).replace(":7101", &port(2));
@@ -77,9 +88,14 @@ fn the_manual_leads_to_a_secured_cluster_and_back_from_a_flushall() {
     shell.arg("-c").arg([include_str!("installation.sh"), &commands].concat()).current_dir(&home);
     shell.env("REAL_HOME", std::env::home_dir().unwrap()).env("HOME", home.path()).env("HOSTS", home.path());
     let output = output_of(shell.env("XTASK", xtask()).env("no_proxy", "*"));
-    for shown in
-        ["denied, with exit status 5", "back: waiting green", r#""value":"green""#, "\nraftd_server_has_leader "]
-    {
+    for shown in [
+        "denied, with exit status 5",
+        "backups left: 14",
+        "modes: 600 600",
+        "back: waiting green",
+        r#""value":"green""#,
+        "\nraftd_server_has_leader ",
+    ] {
         assert!(output.contains(shown), "{shown:?} is not in:\n{output}");
     }
     assert!(!output.contains(&format!("anyone who can reach {}", ports.address(1))), "{output}");

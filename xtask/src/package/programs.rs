@@ -29,6 +29,9 @@ const FILES: [(&str, &str); 11] = [
     ("xtask/package/notices/THIRD-PARTY-NOTICES", "usr/share/doc/raftd/THIRD-PARTY-NOTICES"),
 ];
 
+/// The files into which operators write secrets. systemd reads them as root.
+const PRIVATE: [&str; 2] = ["etc/raftd/archive.env", "etc/raftd/backup.env"];
+
 /// Writes both packages, and prints their paths.
 pub(super) fn package(is_debug: bool) -> Result<()> {
     // Apart, so that the tests replace no package that was meant for users.
@@ -93,8 +96,13 @@ fn copy(from: &Path, to: &Path) -> Result<()> {
 
 /// Owners and modes do not depend on the user who builds.
 fn archive(folder: &Path, to: &Path, is_debug: bool) -> Result<()> {
+    succeed(Command::new("chmod").args(["-R", "u=rwX,go=rX,a-s"]).arg(folder))?;
+    for file in PRIVATE.map(|file| folder.join(file)).iter().filter(|file| file.exists()) {
+        succeed(Command::new("chmod").arg("600").arg(file))?;
+    }
+
     let mut tar = Command::new("tar");
-    tar.args(["--create", "--format=gnu", "--sort=name", "--owner=root:0", "--group=root:0", "--mode=u=rwX,go=rX,a-s"]);
+    tar.args(["--create", "--format=gnu", "--sort=name", "--owner=root:0", "--group=root:0"]);
     tar.args(["--use-compress-program", if is_debug { "gzip -1n" } else { "gzip -9n" }]);
     succeed(tar.arg("--file").arg(to).arg("--directory").arg(folder).arg("."))
 }
