@@ -96,6 +96,8 @@ fn every_backup_and_a_recovery_have_the_data() {
     let (_, summary) = replayed.trim_end().split_once("redis_bytes").unwrap();
     assert!(summary.contains("redis_hash=") && summary.contains("redis_keys=5 redis_position="), "{summary}");
     assert!(verified.contains(summary), "{verified}");
+    let unreadable = raftd().args(["replay", "--data-dir", &old, "get", "redis/0/list"]).output().unwrap();
+    assert_eq!(unreadable.status.code(), Some(2), "it must not say that the key is missing");
 
     let (member, address) = (cluster.member(7), cluster.address(7));
     let restore = |file| ["restore", "--from", file, "--data-dir", &new];

@@ -63,7 +63,16 @@ pub(super) fn run(AllReplayFlags { flags, backup }: &AllReplayFlags) -> Result<(
                 backup.write(&mut state.machine, None)?;
             }
             let has_redis_keys = state.machine.redis().summary().is_some_and(|redis| redis.keys > 0);
-            if flags.show.is_some() && has_redis_keys {
+            if let Some(Show::Get { key: name } | Show::Scan { prefix: name }) = &flags.show
+                && has_redis_keys
+            {
+                // `raftd log` names Redis keys in this way, and it would be wrong to say that they do not exist.
+                if name.as_bytes().starts_with(b"redis/") && state.items(name.as_bytes()).next().is_none() {
+                    return Err(ToolError::Usage(
+                        "`get` and `scan` cannot read Redis keys; write the state with --backup, and restore that as a staging copy"
+                            .to_owned(),
+                    ));
+                }
                 note(format_args!(
                     "`get` and `scan` do not cover the Redis keys; `raftd log` names those that have changed"
                 ));
