@@ -10,7 +10,7 @@ use raftd_local::cargo::workspace_root;
 use raftd_tests::http;
 use raftd_tests::patience::until;
 use raftd_tests::programs::programs;
-use raftd_tests::releases::{Session, check, recordings, situations, untried_flags};
+use raftd_tests::releases::{Output, Session, check, recordings, situations, untried_flags};
 
 /// There are about a hundred situations. All at once would overload a small machine, and recorded timeouts would elapse.
 const CONCURRENT_CHECKS: usize = 8;
@@ -39,6 +39,21 @@ fn a_node_with_the_mark_of_a_fork_reports_it() {
     let address = session.cluster().address(1);
     let readiness = || http::get(&address, "/readyz?verbose").unwrap();
     until(readiness, |(status, body)| *status == 503 && body.contains(&Trouble::Forked.to_string()));
+}
+
+/// An event or a field that is no longer known would be skipped in silence, and so be missing when the event is written again.
+#[test]
+fn the_events_of_every_recorded_view_are_still_known() {
+    let recordings = recordings("view");
+    assert!(!recordings.is_empty(), "no release has recorded a view");
+
+    for recording in recordings {
+        for line in std::fs::read_to_string(recording.join("events.jsonl")).unwrap().lines() {
+            let again = raft_view::to_lines(&raft_view::from_lines(line.as_bytes()).unwrap());
+            let [then, now] = [line, &again].map(|line| Output { status: 0, lines: vec![line.to_owned()] });
+            assert_eq!(then.broken_by(&now), None);
+        }
+    }
 }
 
 /// The next release is recorded with every flag that users can rely on.

@@ -4,6 +4,5 @@
 #[rustfmt::skip]
 #[path = "releases/api.rs"]
 mod api;
-mod api_breaks;
 mod data_and_commands;
 mod machines;

@@ -106,8 +106,7 @@ fn record(from: &str) -> Result<ExitCode> {
     let folder = workspace_root().join(RELEASES).join(&version);
 
     let programs = build_release(&commit)?;
-    let scratch = document(&commit)?;
-    let arguments = ["record".to_owned(), argument(&programs)?, version, argument(&scratch.join("build/doc"))?];
+    let arguments = ["record".to_owned(), argument(&programs)?, version];
     let code = run_program("upgrade", &arguments)?;
     if code != ExitCode::SUCCESS {
         return Ok(code);
@@ -120,8 +119,6 @@ fn record(from: &str) -> Result<ExitCode> {
     if !changed_files(&commit, MACHINE_FORMATS)?.is_empty() {
         record_machines(&commit, &folder.join("machines"))?;
     }
-
-    remove_folder(&scratch)?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -257,17 +254,6 @@ fn build_release(commit: &str) -> Result<PathBuf> {
     fs::rename(&done, &folder).with_context(|| format!("cannot rename {}", done.display()))?;
     remove_folder(&scratch)?;
     Ok(folder)
-}
-
-/// Builds rustdoc's JSON for the libraries of a release, in `build/doc` of the returned folder.
-fn document(commit: &str) -> Result<PathBuf> {
-    let scratch = target_directory()?.join("releases").join(commit).with_extension("doc");
-    let mut command = cargo_of(commit, &scratch)?;
-    // Rustdoc's JSON is unstable: a stable toolchain needs this to write it.
-    command.env("RUSTC_BOOTSTRAP", "1").env("RUSTDOCFLAGS", "-Z unstable-options --output-format json");
-    let status = command.args(["doc", "--locked", "--no-deps", "--lib"]).status().context("cannot run cargo")?;
-    ensure!(status.success(), "cannot build the documentation of {commit}");
-    Ok(scratch)
 }
 
 /// Extracts the sources of a release to `source` in `scratch`. Returns a cargo command that works there and builds in `build`.

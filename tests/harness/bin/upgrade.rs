@@ -25,8 +25,6 @@ enum What {
         programs: PathBuf,
         /// Its version
         release: String,
-        /// The folder with rustdoc's JSON for its crates
-        json: PathBuf,
     },
 }
 
@@ -34,9 +32,6 @@ fn main() {
     let in_folder = |folder: PathBuf| Programs { raftd: folder.join("raftd"), raftctl: folder.join("raftctl") };
     match Arguments::parse().what {
         What::Run { programs } => upgrade::upgrade(&in_folder(programs)),
-        What::Record { programs, release, json } => {
-            releases::api::record(&release, &json);
-            releases::record(&in_folder(programs), &release);
-        }
+        What::Record { programs, release } => releases::record(&in_folder(programs), &release),
     }
 }

@@ -6,7 +6,7 @@ pub(super) const KEEP_LOG: &str = "--keep-log 1MiB";
 pub(super) const CREATE_KEY: &str = "printf %064d 7 > archive.key";
 
 /// The flags of every archive command.
-const ARCHIVE: &str = "--archive archive --key-file archive.key";
+pub(super) const ARCHIVE: &str = "--archive archive --key-file archive.key";
 
 /// Reads every object, also with a wrong key and with none.
 pub(super) const INSPECT: &str = "

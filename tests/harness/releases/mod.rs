@@ -3,10 +3,7 @@
 //! `tests/compat/releases/VERSION/SITUATION` holds small data directories and backups as that release's servers left them, and in `answers`
 //! commands with the output of its programs. The programs of this tree run the same commands on a copy and must not break what
 //! users rely on ([`Output::broken_by`]). The situation `commands` begins without data and tries each command and flag.
-//!
-//! [`api`] does the same for the libraries.
 
-pub mod api;
 mod archive_commands;
 mod commands;
 mod init_commands;

@@ -1,6 +1,7 @@
 //! The situations whose data is kept of each release: how its programs create them, and the commands whose output is recorded.
 
 mod faults;
+mod levels;
 
 use std::fs::{read, remove_dir_all};
 use std::path::{Path, PathBuf};
@@ -24,7 +25,7 @@ const TRIES: u32 = 2_000;
 /// Creates a situation in an empty folder, and returns the commands to record, one a line.
 pub(super) type Scenario = fn(&mut Session) -> String;
 
-pub(super) const SCENARIOS: [(&str, Scenario); 21] = [
+pub(super) const SCENARIOS: [(&str, Scenario); 28] = [
     ("log", log),
     ("snapshot", snapshot),
     ("backup", backup),
@@ -45,12 +46,24 @@ pub(super) const SCENARIOS: [(&str, Scenario); 21] = [
     ("reused", reused),
     ("set-aside", faults::set_aside),
     ("forked", faults::forked),
+    ("level-0", levels::level_0),
+    ("level-3", levels::level_3),
+    ("level-4", levels::level_4),
+    ("level-5", levels::level_5),
+    ("level-8", levels::level_8),
+    ("undo", undo),
+    ("view", view),
     ("commands", commands),
 ];
 
-/// Whether the programs of a release can create a situation. Only 0.1.6 marks a fork.
+/// Whether the programs of a release can create a situation. Only 0.1.6 marks a fork, and only it has reliably stopped with old
+/// batches behind its log. 0.1.7 is the last that must write at every feature level.
 pub(super) fn is_possible(situation: &str, release: &str) -> bool {
-    situation != "forked" || release == "0.1.6"
+    match situation {
+        "forked" | "reused" => release == "0.1.6",
+        "level-0" | "level-3" | "level-4" | "level-5" => release == "0.1.7",
+        _ => true,
+    }
 }
 
 /// The commands in `text`, one a line.
@@ -515,4 +528,61 @@ fn has_earlier_batches(segment: &Path) -> bool {
         let has_data = sector.iter().take(504).any(|byte| *byte != 0);
         has_data && sector.get(504..508) != own_tag
     })
+}
+
+// --- the situations since 0.1.7: files that users keep beside the data -----------------------------------------------
+
+/// The undo files of a deletion in each keyspace, and the node whose keys they bring back.
+fn undo(session: &mut Session) -> String {
+    use archive_commands::{ARCHIVE, CREATE_KEY, KEEP_LOG, archive_until};
+
+    let member = session.cluster().member(1);
+    session.run(&format!("start 1 --cluster {member} {SMALL} {KEEP_LOG}"));
+    session.run(AWAIT_LEVEL);
+    session.run(CREATE_KEY);
+    session.run(&archive_until("first"));
+    run_all(
+        session,
+        "
+        raftctl set app/a 1; raftctl set app/b 2; raftctl set other 3
+        redis SET text hello ; RPUSH list a b c ; HSET hash name Ada ; SELECT 1 ; SET other 3
+        raftctl del --prefix app/
+        redis FLUSHDB
+        raftctl del other
+        redis SELECT 1 ; DEL other
+        ",
+    );
+    session.run(&archive_until("second"));
+
+    for (operation, file) in [("prefix=", "store.undo"), ("op=flushdb", "redis.undo")] {
+        let index = word(&session.run(&format!("raftd archive log {ARCHIVE} --deletions | grep {operation}")), "index");
+        session.run(&format!("raftd archive extract {ARCHIVE} --removed-by {index} {file}"));
+    }
+    session.run("rm -r archive archive.key");
+
+    // Both files hold the keys named `other` too, which later entries have removed.
+    "
+        start 1
+        raftctl revert --from-backup store.undo --prefix '' > /dev/null
+        raftctl scan
+        raftctl revert --from-backup redis.undo --prefix redis/ > /dev/null
+        redis DBSIZE ; GET text ; LRANGE list 0 -1 ; HGETALL hash ; SELECT 1 ; DBSIZE
+        stop
+        "
+    .to_owned()
+}
+
+/// The events that `raftctl record` has saved of writes and an election, without the page around them. No command reads them.
+fn view(session: &mut Session) -> String {
+    let list = [1, 2, 3].map(|id| session.cluster().member(id)).join(",");
+    session.run(&format!("start 1 2 3 --cluster {list} {SMALL}"));
+    session.run(AWAIT_LEVEL);
+
+    let work = "raftctl set color green; raftctl leader transfer";
+    session.run(&format!(
+        "raftctl record page.html --seconds 2 --values & until test -e page.html; do kill -0 $! || break; {work}; done; wait $!"
+    ));
+    session.run("stop");
+    session.run(r#"grep '^{"t":' page.html > events.jsonl && rm -r page.html n1 n2 n3"#);
+    String::new()
 }

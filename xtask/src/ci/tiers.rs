@@ -54,7 +54,7 @@ const FULL: &[Step] = &[
     Step::new(
         "slow tests",
         Cargo(
-            "test-slow -- --skip any_size:: --skip api_breaks:: --skip archive_faults:: --skip archive_s3:: --skip crate_packages:: \
+            "test-slow -- --skip any_size:: --skip archive_faults:: --skip archive_s3:: --skip crate_packages:: \
              --skip durability:: --skip etcd_differential::sizes --skip responses_of_etcd_3_4 --skip life:: --skip training:: \
              --skip the_next_release_can_be_recorded",
         ),
