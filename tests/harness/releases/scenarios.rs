@@ -563,7 +563,7 @@ fn undo(session: &mut Session) -> String {
     // Both files hold the keys named `other` too, which later entries have removed.
     "
         start 1
-        raftctl revert --from-backup store.undo --prefix '' > /dev/null
+        raftctl revert --from-backup store.undo --all > /dev/null
         raftctl scan
         raftctl revert --from-backup redis.undo --prefix redis/ > /dev/null
         redis DBSIZE ; GET text ; LRANGE list 0 -1 ; HGETALL hash ; SELECT 1 ; DBSIZE
