@@ -30,6 +30,11 @@ pub(crate) fn reply_status(
     let details = options.details.then(|| {
         let mut details = status_details(context.node);
         details.statistics = statistics.cloned().map(Box::new);
+        if let Some(statistics) = &mut details.statistics {
+            // An import decides by these whether its data fits, so a sample from before the last writes will not do.
+            statistics.live_bytes = context.store().live_bytes();
+            statistics.quota_bytes = context.store().quota_bytes();
+        }
         details.memory = memory.map(Box::new);
         details.notes = Some(Box::new(notes(memory, context.node)));
         details.annex = Some(Box::new(redis_data::status(context.node.machine().redis())));
