@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use kv_client::LeaseId;
 use kv_store::MAX_TTL_MS;
+use raftd_syntax::path::refuse_tilde;
 
 use crate::words::printable;
 
@@ -63,8 +64,8 @@ impl Arguments {
     }
 
     /// The value of the flag `name` as a path.
-    pub(crate) fn path(&self, name: &str) -> Option<PathBuf> {
-        self.value(name).map(|path| OsStr::from_bytes(path).into())
+    pub(crate) fn path(&self, name: &str) -> Result<Option<PathBuf>, String> {
+        self.value(name).map(path).transpose().map_err(|error| format!("{name}: {error}"))
     }
 
     /// All positional arguments, in a form that slice patterns can match.
@@ -84,7 +85,7 @@ impl Arguments {
 
     /// The file to create, which is the first positional argument.
     pub(crate) fn new_file(&self) -> Result<PathBuf, String> {
-        let file = PathBuf::from(OsStr::from_bytes(self.required(0)));
+        let file = path(self.required(0))?;
         if file.file_name().is_none() {
             return Err("invalid FILE: expected the name of a file that does not exist".to_owned());
         }
@@ -110,6 +111,11 @@ impl Arguments {
     pub(crate) fn revision(&self) -> Result<Option<u64>, String> {
         self.optional_number("--rev", 0, u64::MAX)
     }
+}
+
+/// Parses a path. In a script or the REPL, no shell has seen it.
+pub(crate) fn path(text: &[u8]) -> Result<PathBuf, String> {
+    refuse_tilde(OsStr::from_bytes(text).into()).map_err(|error| error.to_string())
 }
 
 /// Parses a decimal number.

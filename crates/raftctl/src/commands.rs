@@ -58,6 +58,7 @@ pub(crate) mod copies {
     pub(super) mod file;
     pub(super) mod import;
     mod overload;
+    mod preflight;
     mod redis;
 }
 

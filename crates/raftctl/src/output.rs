@@ -109,6 +109,11 @@ pub(crate) type Outcome = Result<Box<dyn Report>, CommandError>;
 pub(crate) trait Sink: Send {
     fn form(&self) -> Form;
 
+    /// Whether a person reads the reports. Only then may a listing stop unasked: a program would miss the note that says so.
+    fn is_screen(&self) -> bool {
+        false
+    }
+
     /// Passes a report on, and returns whether reports are still being read.
     fn send(&mut self, report: &dyn Report) -> bool;
 }
@@ -132,6 +137,10 @@ impl<'a, Out, Notes> OutputSink<'a, Out, Notes> {
 impl<Out: Write + Send, Notes: Write + Send> Sink for OutputSink<'_, Out, Notes> {
     fn form(&self) -> Form {
         self.output.form
+    }
+
+    fn is_screen(&self) -> bool {
+        self.output.terminal.out && self.output.form == Form::Text
     }
 
     fn send(&mut self, report: &dyn Report) -> bool {

@@ -150,8 +150,6 @@ pub(crate) enum Mode {
     WritesData(&'static str),
     /// As [`Mode::WritesData`] and [`Mode::Offline`].
     Converts(&'static str),
-    /// It may be a costly mistake.
-    Confirm(&'static Caution),
 }
 
 impl Mode {
@@ -159,20 +157,9 @@ impl Mode {
     pub(crate) const fn only_alone(self) -> Option<&'static str> {
         match self {
             Self::Alone(reason) | Self::WritesData(reason) | Self::Converts(reason) => Some(reason),
-            Self::Ordinary | Self::Offline | Self::Stream | Self::EndsAtInterrupt | Self::Confirm(_) => None,
+            Self::Ordinary | Self::Offline | Self::Stream | Self::EndsAtInterrupt => None,
         }
     }
-}
-
-/// What the shell says before it runs a command that may be a mistake.
-#[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Caution {
-    /// Asked on a terminal.
-    pub(crate) question: &'static str,
-    /// The error if the answer is no.
-    pub(crate) declined: &'static str,
-    /// Printed instead of the question if there is no terminal.
-    pub(crate) warning: &'static str,
 }
 
 type Running<'a> = Pin<Box<dyn Future<Output = Outcome> + Send + 'a>>;
@@ -244,7 +231,9 @@ impl Invocation {
         if has_read && let Some(lack) = session.lack_of_local_reads().await {
             sink.send(&Note(lack));
         }
-        sink.finish()?;
+        // A reader may leave a listing early, as `head` does. But `revert | head` has not reverted anything.
+        let unfinished = |error| io::Error::other(format!("{error}; the command may not have finished"));
+        sink.finish().map_err(|error| if self.spec.writes { unfinished(error) } else { error })?;
 
         let Err(error) = outcome else { return Ok(outcome) };
         Ok(Err(outage::explain(self.spec.blame(error), session).await))

@@ -142,12 +142,17 @@ fn an_empty_variable_counts_as_unset() {
 }
 
 #[test]
-fn a_closed_pipe_is_success() {
-    let mut child = raftctl(&[]).stdin(Stdio::piped()).spawn().unwrap();
-    drop(child.stdout.take());
-    let _ = child.stdin.take().unwrap().write_all("help\n".repeat(100).as_bytes());
-    let output = child.wait_with_output().unwrap();
-    assert_eq!(read(&output), (0, String::new(), String::new()));
+fn a_closed_pipe_is_success_unless_it_cuts_a_script_short() {
+    let run = |script: &str| {
+        let mut child = raftctl(&[]).stdin(Stdio::piped()).spawn().unwrap();
+        drop(child.stdout.take());
+        child.stdin.take().unwrap().write_all(script.as_bytes()).unwrap();
+        read(&child.wait_with_output().unwrap())
+    };
+    assert_eq!(run("help\n"), (0, String::new(), String::new()));
+
+    let (code, _, notes) = run("help\nset a 1\n");
+    assert!(code == 6 && notes.contains("the rest of the script was not run"), "{notes}");
 }
 
 /// An answer that was not written is a failure, for whoever keeps it in a file.

@@ -208,16 +208,21 @@ fn raftctl_health_status_and_hash_of_a_cluster_that_loses_its_nodes() {
     assert_eq!(ctl.run(&["status"]).code, 0);
 }
 
-/// `del --prefix "$APP"` with an empty variable: scripts may rely on it.
+/// As in `del --prefix "$APP"` with APP unset.
 #[test]
-fn an_empty_prefix_deletes_every_key_with_a_warning() {
+fn an_empty_prefix_deletes_nothing() {
     let cluster = Cluster::start(1);
     let ctl = cluster.ctl();
     ctl.run(&["set", "a", "1"]).done();
-    let deleted = ctl.run(&["del", "--prefix", ""]);
-    assert_eq!(deleted.done()["deleted"], json!(1));
-    assert!(deleted.stderr.starts_with("warning: an empty prefix deletes every key"), "{deleted:?}");
-    ctl.run(&["set", "a", "1"]).done();
+
+    for refused in [
+        ctl.run(&["del", "--prefix", ""]),
+        ctl.run(&["txn", "then del --prefix ''"]),
+        ctl.run_with_input(&[], b"del --prefix ''"),
+    ] {
+        assert!(refused.code == 2 && refused.text().contains("write --all"), "{refused:?}");
+    }
+
     let explicit = ctl.run(&["del", "--all"]);
     assert_eq!((&explicit.done()["deleted"], explicit.stderr.as_str()), (&json!(1), ""));
 }

@@ -211,18 +211,23 @@ fn answers_can_be_redirected_to_a_file() {
 
 /// The prefix may be an empty variable of a shell.
 #[test]
-fn asks_before_an_empty_prefix_deletes_every_key() {
+fn refuses_an_empty_prefix_to_delete() {
     let cluster = Cluster::start(1);
     let mut terminal = repl(&cluster);
     answers(&mut terminal, "set a 1", "set, revision 1");
-    enter(&mut terminal, "del --prefix ''");
-    sees(&mut terminal, "Delete all keys? [y/N]");
-    answers(&mut terminal, "", "cancelled: nothing was deleted");
-    enter(&mut terminal, "del --prefix ''");
-    sees(&mut terminal, "Delete all keys? [y/N]");
-    answers(&mut terminal, "y", "deleted 1, revision 2");
-    answers(&mut terminal, "set a 1", "set, revision 3");
-    answers(&mut terminal, "del --all", "deleted 1, revision 4");
+    answers(&mut terminal, "del --prefix ''", "write --all");
+    answers(&mut terminal, "del --all", "deleted 1, revision 2");
+}
+
+#[test]
+fn a_listing_stops_at_a_limit_on_a_terminal_and_says_so() {
+    let cluster = Cluster::start(1);
+    let sets: String = (0..1_001).map(|number| format!("set {number:04} v;")).collect();
+    cluster.ctl().run(&["txn", &format!("then {sets}")]).done();
+
+    let mut terminal = repl(&cluster);
+    answers(&mut terminal, "scan --keys", "more keys: repeat with --from 1000");
+    answers(&mut terminal, "history --prefix 0 --keys", "there are earlier changes");
 }
 
 #[test]
@@ -285,12 +290,12 @@ fn lines_behind_a_question_are_not_lost() {
     let cluster = Cluster::start(1);
     let mut terminal = repl(&cluster);
     answers(&mut terminal, "set a 1", "set, revision 1");
-    enter(&mut terminal, "del --prefix ''\ry\rset b 2");
-    sees(&mut terminal, "deleted 1, revision 2");
+    enter(&mut terminal, "revert a --to 0\ry\rset b 2");
+    sees(&mut terminal, "deleted 1, as at revision 0; revision 2");
     sees(&mut terminal, "set, revision 3");
     // The answer is not part of the history.
     terminal.send("\u{1b}[A\u{1b}[A").unwrap();
-    sees(&mut terminal, "del --prefix ''");
+    sees(&mut terminal, "revert a --to 0");
 }
 
 #[test]

@@ -23,3 +23,26 @@ fn ranges_are_listed_counted_and_deleted() {
     assert_eq!(ended(&ctl, &past, 6)["error"], "compacted");
     assert_eq!(ended(&ctl, "compact 999", 2)["maybe_applied"], false);
 }
+
+#[test]
+fn a_listing_for_a_program_ends_only_at_the_limit_that_it_has_named() {
+    let cluster = Cluster::start(1);
+    let ctl = cluster.ctl();
+    // More keys, and more bytes, than one page has.
+    let value = "v".repeat(100);
+    let file: String = (0..12_000).map(|number| format!(r#"{{"key":"k/{number:05}","value":"{value}"}}"#)).collect();
+    ctl.run_with_input(&["import", "file", "-"], file.as_bytes()).done();
+    done(&ctl, "set k/last v --ttl 1h");
+
+    let names = (0..12_000).map(|number| format!("k/{number:05}\n"));
+    assert!(text(&ctl, "scan --keys") == names.chain(["k/last\n".to_owned()]).collect::<String>());
+    for listing in ["scan", "scan --to z", "history --prefix k/"] {
+        assert_eq!(text(&ctl, listing).lines().count(), 12_001, "{listing}");
+    }
+
+    let all = done(&ctl, "scan");
+    assert!(all["more"] == false && all["items"][12_000]["expires_in_ms"].is_u64());
+    assert_eq!(all["items"][11_999].get("expires_in_ms"), None);
+    let limited = done(&ctl, "scan --limit 11000");
+    assert_eq!((limited["items"].as_array().unwrap().len(), &limited["next"]), (11_000, &json!("k/11000")));
+}

@@ -19,7 +19,7 @@ fn a_transaction_is_atomic() {
         {"op": "scan", "items": [{"key": "b", "value": "2", "mod_revision": one + 1}], "more": false},
     ]});
     assert_eq!(ctl.run(&["txn", text]).done(), done);
-    let otherwise = ctl.run(&["txn", "if absent(b) then del --prefix '' else get missing"]);
+    let otherwise = ctl.run(&["txn", "if absent(b) then del --all else get missing"]);
     let expected = json!({"ok": true, "op": "txn", "succeeded": false, "revision": one + 1,
         "results": [{"op": "get", "found": false, "key": "missing"}]});
     assert_eq!((otherwise.code, otherwise.json()), (1, expected));
@@ -80,4 +80,23 @@ fn transactions_nest_and_compare_leases_and_ranges() {
                   touch j/1; scan --to k'";
     let out = text(&ctl, second);
     assert!(out.starts_with("deleted 1\n(conditions not met, ran `else`)\nset\nj/1\ta\ndone, revision "), "{out}");
+}
+
+#[test]
+fn a_transaction_shows_all_that_it_deletes_or_its_status_says_otherwise() {
+    let drain = |flags: &[&str]| {
+        let cluster = Cluster::start_with(1, flags);
+        let ctl = cluster.ctl();
+        // One page has room for only half of these.
+        let value = "v".repeat(2_000);
+        let jobs: String = (0..1_500).map(|number| format!(r#"{{"key":"job/{number}","value":"{value}"}}"#)).collect();
+        ctl.run_with_input(&["import", "file", "-"], jobs.as_bytes()).done();
+
+        let answer = ctl.run(&["txn", "then scan job/; del --prefix job/"]);
+        let results = &answer.json()["results"];
+        assert_eq!(results[1]["deleted"], 1_500);
+        (answer.code, results[0]["items"].as_array().unwrap().len() == 1_500)
+    };
+    assert_eq!(drain(&[]), (0, true));
+    assert_eq!(drain(&["--max-feature-level", "3"]), (6, false));
 }

@@ -86,3 +86,15 @@ fn revert_makes_no_key_immortal() {
         assert!(got["value"] == "1" && got["expires_in_ms"].is_u64(), "{got}");
     }
 }
+
+#[test]
+fn a_revert_whose_plan_nobody_reads_does_not_report_success() {
+    let cluster = Cluster::start(1);
+    let ctl = cluster.ctl().with("--output", "text");
+    text(&ctl, "set a 1\ndel a");
+
+    let (reader, writer) = std::io::pipe().unwrap();
+    drop(reader);
+    let status = ctl.command(&["revert", "a", "--to", "1"]).stdout(writer).output().unwrap().status;
+    assert_eq!((status.code(), ctl.run(&["get", "a"]).code), (Some(6), 1));
+}

@@ -19,13 +19,13 @@ fn a_large_value_from_standard_input_is_written_and_read_like_any_other() {
     assert_eq!(done(&ctl, "get seen")["version"], 1, "the refused attempt has written nothing");
     assert_eq!(ended(&ctl, "set k v --large --if-absent", 1)["set"], false);
     done(&ctl, "set l v");
-    assert_eq!(done(&ctl, "scan --to z")["next"], "l");
+    assert_eq!(done(&ctl, "scan --to z")["items"][1]["key"], "l");
 
     for rest in ["", "incr n"] {
         let twice = ctl.run(&["txn", &format!("then get k; get k; {rest}")]).done();
         assert!(twice["results"][0]["found"] == true && twice["results"][1] == twice["results"][0]);
     }
-    assert_eq!(ctl.run(&["txn", "then scan"]).done()["results"][0]["more"], true, "a simple scan is one page");
+    assert_eq!(ctl.run(&["txn", "then scan"]).done()["results"][0]["items"][1]["key"], "l");
 }
 
 #[test]

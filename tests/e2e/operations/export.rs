@@ -1,5 +1,6 @@
 //! `export` and `import file`.
 
+use std::io::Read;
 use std::process::Command;
 
 use raftd_local::skips::has_or_skips;
@@ -7,6 +8,8 @@ use raftd_tests::programs::output_of;
 use raftd_tests::shorthand::{done, ended, text};
 use raftd_tests::{Answer, Cluster, Ctl};
 use serde_json::{Value, json};
+
+use crate::security::users::{password_file, user};
 
 #[track_caller]
 fn export(ctl: &Ctl, flags: &[&str]) -> String {
@@ -97,12 +100,14 @@ fn a_file_is_checked_to_its_end_before_anything_is_written() {
         (good.clone() + "{\"key\":\"b\",\"val", "line 30001: the object does not end"),
         (format!("{{\"key\":\"b\",\"value\":\"{}\"}}", "v".repeat(2 << 20)), "line 1: the value"),
         ("key,value\na,1\n".to_owned(), "line 1: expected an object"),
-        (String::new(), "--replace would only delete"),
+        (String::new(), "it is empty"),
+        ("[]".to_owned(), "--replace would only delete"),
     ] {
         let refused = import(&ctl, &["--replace"], file.as_bytes());
         assert!(refused.code == 2 && refused.json()["message"].as_str().unwrap().contains(wanted), "{refused:?}");
     }
-    assert_eq!(import(&ctl, &["--dry-run", "--replace"], good.as_bytes()).done()["keys"], 30_000);
+    let rehearsed = import(&ctl, &["--dry-run", "--replace"], good.as_bytes()).done();
+    assert_eq!([&rehearsed["keys"], &rehearsed["deleted"]], [30_000, 1]);
     assert!(
         ended(&ctl, "import file no-such-file", 2)["message"]
             .as_str()
@@ -148,6 +153,7 @@ fn what_etcdctl_prints_is_imported_and_what_is_left_out_is_named() {
         export(&target.ctl(), &[]),
         "{\"key\":\"app/color\",\"value\":\"green\"}\n{\"key\":\"app/empty\",\"value\":\"\"}\n"
     );
+    assert_eq!(imported.code, 1, "a key with a lease is missing");
     for note in ["skipped 1 key outside --prefix", "skipped 1 key with a lease", "no value for 1 key"] {
         assert!(imported.stderr.contains(note), "{imported:?}");
     }
@@ -171,4 +177,107 @@ fn existing_keys_can_be_kept_and_namespaces_of_consul_do_not_mix() {
     assert!(import(&ctl, &[], &file("other")).text().contains("export one at a time"));
     assert_eq!(import(&ctl, &["--keep-existing"], &file("default")).done()["kept"], 1);
     assert_eq!(text(&ctl, "get a\nget b"), "new\nold\n");
+}
+
+/// A line for each key, with a value of so many bytes.
+fn file_of(keys: &[&str], value_bytes: usize) -> Vec<u8> {
+    let line = |key| json!({"key": key, "value": "v".repeat(value_bytes)}).to_string() + "\n";
+    keys.iter().map(line).collect::<String>().into_bytes()
+}
+
+/// Checks that the import and its dry run fail alike, and change nothing.
+#[track_caller]
+fn assert_refused(ctl: &Ctl, flags: &[&str], file: &[u8], error: &str) {
+    let revision = || done(ctl, "count app/")["revision"].clone();
+    let before = revision();
+    for flags in [flags, &[flags, &["--dry-run"]].concat()] {
+        let answer = import(ctl, flags, file).json();
+        assert_eq!([&answer["error"], &answer["maybe_applied"]], [&json!(error), &json!(false)], "{answer}");
+    }
+    assert_eq!(revision(), before);
+}
+
+#[test]
+fn an_export_that_is_killed_is_not_imported() {
+    let cluster = Cluster::start(1);
+    let ctl = cluster.ctl();
+    // Lines of 64 bytes, so that one ends wherever a pipe is full.
+    let keys = Vec::from_iter((0..20_000).map(|number| format!("{number:05}")));
+    let file = file_of(&Vec::from_iter(keys.iter().map(String::as_str)), 37);
+    assert_eq!(file.len(), 64 * keys.len());
+    import(&ctl, &[], &file).done();
+
+    let mut export = ctl.command(&["export"]).spawn().unwrap();
+    let mut pipe = export.stdout.take().unwrap();
+    let mut written = vec![0; 64];
+    pipe.read_exact(&mut written).unwrap();
+    export.kill().unwrap();
+    export.wait().unwrap();
+    pipe.read_to_end(&mut written).unwrap();
+
+    for cut in [&written[..], b""] {
+        assert_refused(&ctl, &[], cut, "usage");
+        assert_refused(&ctl, &["--replace"], cut, "usage");
+    }
+}
+
+#[test]
+fn keys_that_differ_are_overwritten_only_on_request_and_a_dry_run_counts_alike() {
+    let cluster = Cluster::start(1);
+    let ctl = cluster.ctl();
+    text(&ctl, "set equal v\nset newer 2\nset expiring v --ttl 1h\nlease grant 1h --id 7f\nset held v --lease 7f");
+
+    assert_refused(&ctl, &[], &file_of(&["new", "newer"], 1), "conflict");
+    assert_refused(&ctl, &[], &file_of(&["expiring"], 1), "conflict");
+    assert_refused(&ctl, &[], br#"{"key":"held","value":"v","ttl_ms":5000}"#, "conflict");
+    assert_eq!(import(&ctl, &[], &file_of(&["new", "equal"], 1)).done()["keys"], 2);
+
+    let file = file_of(&["newer", "equal", "absent"], 1);
+    for (flag, expected) in [("--keep-existing", [1, 2, 0, 0]), ("--merge", [3, 0, 1, 0]), ("--replace", [3, 0, 0, 6])]
+    {
+        for flags in [&[flag, "--dry-run"][..], &[flag]] {
+            let report = import(&ctl, flags, &file).done();
+            assert_eq!(["keys", "kept", "overwritten", "deleted"].map(|count| &report[count]), expected, "{report}");
+        }
+    }
+}
+
+#[test]
+fn a_file_that_the_cluster_cannot_take_deletes_nothing() {
+    let cluster = Cluster::start_with(1, &["--quota-bytes", "100KiB", "--max-value-bytes", "40KiB"]);
+    let ctl = cluster.ctl();
+    import(&ctl, &[], &file_of(&["app/1", "app/2", "other"], 30_000)).done();
+
+    let replace = ["--replace", "--prefix", "app/"];
+    assert_refused(&ctl, &replace, &file_of(&["app/a", "app/b", "app/c"], 30_000), "no_space");
+    assert_refused(&ctl, &[], &file_of(&["app/a"], 30_000), "no_space");
+    assert_refused(&ctl, &replace, &file_of(&["app/a"], 50_000), "too_large");
+
+    // What is deleted or overwritten makes room.
+    import(&ctl, &replace, &file_of(&["app/a", "app/b"], 30_000)).done();
+    import(&ctl, &["--merge"], &file_of(&["app/a", "app/b"], 31_000)).done();
+}
+
+#[test]
+fn rights_are_checked_before_the_first_write() {
+    let cluster = Cluster::start(1);
+    let [alice, root] = ["alice", "root"].map(|name| format!("--new-password-file {}", password_file(&cluster, name)));
+    let script = format!(
+        "set app/old 1\nuser add alice {alice} --readwrite app/,web/\nrole grant alice write --prefix blind/\nauth enable {root}"
+    );
+    text(&cluster.ctl(), &script);
+    let alice = user(&cluster, "alice");
+
+    // The forbidden key is not in the first transaction.
+    let file = [file_of(&["app/1", "app/2"], 900_000), file_of(&["other"], 1), file_of(&["web/1"], 1)].concat();
+    for flags in [&[][..], &["--merge"], &["--replace"]] {
+        assert_refused(&alice, flags, &file, "denied");
+    }
+    assert_refused(&alice, &[], &file_of(&["app/old", "web/1"], 1), "conflict");
+    import(&alice, &[], &file_of(&["app/1", "web/1"], 1)).done();
+
+    let blind = file_of(&["blind/1"], 1);
+    assert!(import(&alice, &[], &blind).text().contains("pass --merge"));
+    import(&alice, &["--merge"], &blind).done();
+    assert_eq!(import(&alice, &["--replace", "--prefix", "blind/"], &blind).done()["deleted"], 1);
 }

@@ -3,13 +3,13 @@
 use std::io::{Read, Write};
 use std::net::TcpStream;
 
-use raftd_tests::shorthand::{done, ended};
+use raftd_tests::shorthand::{done, ended, text};
 use raftd_tests::{Cluster, Redis};
 use redis_resp::{Reply, encode_request};
 use serde_json::json;
 
 use crate::redis::STEADY;
-use crate::security::users::user;
+use crate::security::users::{password_file, user};
 
 /// Sends the commands in one pipeline, and returns their replies, of which none may be an error.
 #[track_caller]
@@ -103,4 +103,66 @@ fn a_refused_connection_is_not_blamed_on_the_password() {
     let cluster = Cluster::start_with(1, &["--protocols", "none"]);
     let refusal = ended(&cluster.ctl(), &format!("import redis redis://:secret@{}", cluster.address(1)), 5);
     assert!(refusal["message"].as_str().unwrap().contains("--protocols"), "{refusal}");
+}
+
+#[test]
+fn data_that_cannot_fit_deletes_nothing_and_what_is_deleted_makes_room() {
+    let source = Cluster::start(1);
+    let target = Cluster::start_with(1, &["--redis-quota", "1MiB"]);
+    let import = format!("import redis redis://{} --replace", source.address(1));
+    redis(&target, "SETRANGE old 600000 x; SELECT 1; SETRANGE other 200000 x");
+
+    redis(&source, "SETRANGE new 900000 x");
+    let refusal = ended(&target.ctl(), &import, 6);
+    assert_eq!([&refusal["error"], &refusal["maybe_applied"]], [&json!("no_space"), &json!(false)]);
+    assert_eq!(redis(&target, "EXISTS old"), [true.into()]);
+
+    redis(&source, "DEL new; SETRANGE new 600000 x");
+    assert_eq!(done(&target.ctl(), &format!("{import} --dry-run"))["deleted"], 1);
+    assert_eq!(done(&target.ctl(), &import)["deleted"], 1);
+}
+
+#[test]
+fn a_user_who_cannot_fill_every_database_deletes_nothing() {
+    let (source, target) = (Cluster::start(1), Cluster::start(1));
+    redis(&source, "SET new 1; SELECT 1; SET new 1");
+    redis(&target, "SET old 1");
+    let [alice, root] = ["alice", "root"].map(|name| format!("--new-password-file {}", password_file(&target, name)));
+    text(&target.ctl(), &format!("user add alice {alice} --readwrite redis/0/\nauth enable {root}"));
+
+    let import = format!("import redis redis://{} --replace", source.address(1));
+    assert_eq!(ended(&user(&target, "alice"), &import, 5)["maybe_applied"], false);
+}
+
+/// Another raftd stands in for etcd. The slow tests have the real one.
+#[test]
+fn an_import_from_etcd_checks_its_source_before_it_deletes() {
+    let source = Cluster::start(1);
+    let target = Cluster::start_with(1, &["--quota-bytes", "100KiB", "--max-value-bytes", "40KiB"]);
+    let ctl = target.ctl();
+    let revision = done(&ctl, "set old 1")["revision"].clone();
+
+    let import = |cluster: &Cluster| format!("import etcd {} --once --replace", cluster.address(1));
+    let assert_refused = |line: String, code, wanted: &str| {
+        let refusal = ended(&ctl, &line, code);
+        assert!(
+            refusal["message"].as_str().unwrap().contains(wanted) && refusal["maybe_applied"] == false,
+            "{refusal}"
+        );
+        assert_eq!(done(&ctl, "get old")["revision"], revision);
+    };
+    let set = |key, size_bytes| source.ctl().run_with_input(&["set", key, "-"], &vec![b'v'; size_bytes]).done();
+
+    assert_refused(import(&target), 2, "the cluster itself");
+    assert_refused(import(&source), 2, "only delete");
+    set("a", 50_000);
+    assert_refused(import(&source), 2, "the limit is 40960");
+    for key in ["a", "b", "c"] {
+        set(key, 40_000);
+    }
+    assert_refused(import(&source), 6, "the quota leaves");
+
+    done(&source.ctl(), "del c");
+    let report = done(&ctl, &import(&source));
+    assert_eq!([&report["deleted"], &report["keys"]], [1, 2]);
 }

@@ -23,6 +23,16 @@ fn revert(cluster: &Cluster, flags: &str) -> String {
     text(&cluster.ctl(), &format!("revert --from-backup '{}' {flags}", file(cluster)))
 }
 
+/// The same for one that leaves keys alone, as its exit status must say.
+#[track_caller]
+fn revert_partly(cluster: &Cluster, flags: &str) -> String {
+    let file = file(cluster);
+    let words = Vec::from_iter(["revert", "--from-backup", &file].into_iter().chain(flags.split(' ')));
+    let answer = cluster.ctl().with("--output", "text").run(&words);
+    assert_eq!(answer.code, 1, "{answer:?}");
+    answer.text()
+}
+
 #[test]
 fn every_type_comes_back_and_a_second_revert_finds_nothing_to_do() {
     let cluster = Cluster::start(1);
@@ -65,11 +75,11 @@ fn newer_keys_are_named_and_stay_unless_they_are_merged_or_overwritten() {
     done(&cluster.ctl(), "set native new");
 
     let kept = "keep native\nkeep redis/0/h\nkeep redis/0/l\nkeep redis/0/s\nkeep redis/0/t\nkeep redis/0/z\nset 0 ";
-    assert!(revert(&cluster, "--all").starts_with(kept));
+    assert!(revert_partly(&cluster, "--all").starts_with(kept));
     let mut state =
         || ["LRANGE l 0 -1", "HVALS h", "ZMSCORE z a b", "GET s", "TYPE t"].map(|request| client.ask(request));
     for _ in 0..2 {
-        revert(&cluster, "--all --merge left");
+        revert_partly(&cluster, "--all --merge left");
         assert_eq!(state(), ["1 2 2 3 new", "new old new", "2 1", "new", "string"]);
     }
     assert_eq!(text(&cluster.ctl(), "get native"), "new\n");
@@ -122,7 +132,7 @@ fn keys_expire_when_they_would_have_without_the_mistake() {
     // A copy has a new date.
     std::fs::write(file(&cluster), std::fs::read(file(&cluster)).unwrap()).unwrap();
 
-    assert!(revert(&cluster, "--all").starts_with("set held\nset long\nskip released\n"));
+    assert!(revert_partly(&cluster, "--all").starts_with("set held\nset long\nskip released\n"));
     assert_eq!(ctl.run(&["get", "short"]).code, 1);
     assert_eq!(redis(&cluster, "DBSIZE"), [0_i64.into()]);
     assert!(ctl.run(&["export", "--prefix", "long"]).json()["ttl_ms"].as_u64().unwrap() < 3_598_000);

@@ -210,9 +210,9 @@ fn locks_are_neither_restored_nor_taken_from_their_holders() {
     redis(&cluster, "FLUSHALL");
     text(&ctl, &format!("del a/{lease}\nset b/{lease} x --lease {lease}"));
 
-    let from_history = revert(&ctl, &format!("--to {revision}"), "--all", 0).text();
+    let from_history = revert(&ctl, &format!("--to {revision}"), "--all", 1).text();
     assert!(from_history.starts_with(&format!("lock a/{lease}\nlock b/{lease}\nnothing")), "{from_history}");
-    let from_backup = revert(&ctl, &source, "--all --ttl 1h", 0).text();
+    let from_backup = revert(&ctl, &source, "--all --ttl 1h", 1).text();
     assert!(from_backup.starts_with(&format!("lock a/{lease}\nlock redis/0/report:lock\nset 0")), "{from_backup}");
     assert!(revert(&ctl, &source, "--all --with-locks", 0).text().contains("set 2 and"));
 }
@@ -285,7 +285,7 @@ fn an_expiry_that_was_added_or_removed_is_a_difference_and_a_renewal_is_none() {
     ask("EXPIREAT session 8888888888");
     done(&ctl, "set config 1 --ttl 1h");
 
-    let report = revert(&ctl, &source, "--all --merge left", 0).text();
+    let report = revert(&ctl, &source, "--all --merge left", 1).text();
     let kept = Vec::from_iter(report.lines().filter_map(|line| line.strip_prefix("keep ")));
     assert_eq!(kept, ["config", "redis/0/brief", "redis/0/lasting", "redis/0/queue", "redis/0/token"]);
 

@@ -143,7 +143,7 @@ fn the_right_to_read_is_enough_and_a_lone_word_is_the_password() {
     let ctl = patient(&cluster);
     let file = password_file(&cluster, "reader");
     let import = format!("import --replace --redis-password-file {file} redis redis://reader@{}", old.address);
-    assert_says(&done(&ctl, &import), &["only database 0", "\"keys\":2506"]);
+    assert_says(&ended(&ctl, &import, 1), &["only database 0", "\"keys\":2506"]);
     assert_says(&ended(&ctl, &format!("{import}/15"), 5), &["select"]);
     old.run("ACL SETUSER reader +select");
     assert_says(&done(&ctl, &import), &["grant +info", "\"keys\":2507"]);
@@ -166,14 +166,36 @@ fn a_target_that_is_not_empty_or_fails_midway_gets_a_clear_error() {
 
     let export = format!("{export} --replace");
     new.run("CONFIG SET maxmemory 8mb");
+    assert_says(&ended(&ctl, &export, 6), &["the target's maxmemory", "\"maybe_applied\":false"]);
+    assert_eq!(new.client.ask("GET theirs"), "1");
+    // An attempt loses nothing if the target is empty, and Redis may store the data in less space than the cluster.
+    new.run("FLUSHALL");
     assert_says(&ended(&ctl, &export, 6), &["the target refuses SET", "OOM", "incomplete"]);
-    new.run("CONFIG SET maxmemory-policy allkeys-lru");
+    new.run("FLUSHALL; CONFIG SET maxmemory-policy allkeys-lru");
     assert_says(&ended(&ctl, &export, 6), &["the copy differs"]);
     // Redis closes the connection at a longer request.
     new.run("CONFIG SET maxmemory 0 client-query-buffer-limit 1mb");
     assert_says(&ended(&ctl, &export, 3), &["no connection to the target", "incomplete"]);
     new.run("CONFIG SET client-query-buffer-limit 1gb");
     assert_eq!(done(&ctl, &export)["keys"], 8);
+}
+
+#[test]
+fn a_source_that_is_cut_off_or_unreadable_replaces_nothing() {
+    let cluster = Cluster::start(1);
+    let Some(mut old) = RealRedis::start(&cluster, 2) else { return };
+    let ctl = patient(&cluster);
+    let import = format!("import redis redis://{} --replace", old.address);
+
+    // Nothing listens at the address of this unused node.
+    old.run(&format!("SET a 1; REPLICAOF {}", cluster.address(3).replace(':', " ")));
+    let copied = ended(&ctl, &import, 1);
+    assert!(copied["keys"] == 1 && kinds(&copied).contains(&"replica"), "{copied}");
+    assert_says(&ended(&ctl, &import, 2), &["without a link to its primary", "\"maybe_applied\":false"]);
+
+    old.run("REPLICAOF NO ONE; ACL SETUSER default -get");
+    assert_says(&ended(&ctl, &import, 5), &["\"maybe_applied\":false"]);
+    assert_eq!(Redis::ready(&cluster.address(1)).ask("GET a"), "1");
 }
 
 /// Passes one connection on to `address`, and runs `script` there just before the comparison asks its first question.

@@ -236,10 +236,11 @@ fn an_import_without_feature_level_4_or_the_role_root_copies_only_keys_without_a
     std::fs::write(&password, "secret").unwrap();
     let app = with_users.ctl().with("--user", "app").with("--password-file", password.to_str().unwrap());
     for ctl in [held.ctl(), app] {
-        for (prefix, expected) in [("a", [1, 0]), ("l", [0, 1])] {
-            let copied = done(&ctl, &format!("import etcd {} --once --prefix {prefix}", etcd.url()));
+        for (prefix, expected, code) in [("a", [1, 0], 0), ("l", [0, 1], 1)] {
+            let copied = ended(&ctl, &format!("import etcd {} --once --prefix {prefix}", etcd.url()), code);
             assert!(copied["exact"] == false && [&copied["keys"], &copied["leased"]] == expected, "{copied}");
         }
+        ended(&ctl, &format!("import etcd {} --once --prefix l --replace", etcd.url()), 2);
     }
 }
 

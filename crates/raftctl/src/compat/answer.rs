@@ -228,7 +228,7 @@ impl Step {
             Self::Get { key, found } => txn::Step::Get { key, found },
             Self::Set => txn::Step::Set,
             Self::Deleted { deleted, more } => txn::Step::Deleted { deleted, more },
-            Self::Scanned { items, next } => txn::Step::Scanned { items, next },
+            Self::Scanned { items, next } => txn::Step::Scanned { items, next, is_cut: false },
         }
     }
 }

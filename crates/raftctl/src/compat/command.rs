@@ -234,12 +234,12 @@ impl Command {
             Self::CompareAndSwap { key, expected, new }
         } else if let Some(Increment { key, by }) = cloned(invocation) {
             Self::Increment { key, by }
-        } else if let Some(Delete { keys: Keys::Key(key), .. }) = cloned(invocation) {
+        } else if let Some(Delete { keys: Keys::Key(key) }) = cloned(invocation) {
             Self::Delete { key: key.into() }
-        } else if let Some(Delete { keys: Keys::Prefix(prefix), .. }) = cloned(invocation) {
+        } else if let Some(Delete { keys: Keys::Prefix(prefix) }) = cloned(invocation) {
             Self::DeletePrefix { prefix: prefix.into() }
         } else if let Some(Scan { prefix, from, to: None, limit, keys_only, revision }) = cloned(invocation) {
-            Self::Scan { prefix, from, limit, keys_only, revision }
+            Self::Scan { prefix, from, limit: limit.unwrap_or(u32::MAX), keys_only, revision }
         } else if let Some(transact) = invocation.downcast::<Transact>() {
             Self::Transact(transact.txn.to_v1()?)
         } else if let Some(watch) = invocation.downcast::<Watch>() {

@@ -90,7 +90,7 @@ impl Sink for WatchAnswers<'_, '_> {
 }
 
 async fn run(command: Command, session: &Session, sink: &mut dyn Sink) -> Result<Answer, CommandError> {
-    let delete = |keys| Delete { keys, means_all: true };
+    let delete = |keys| Delete { keys };
     Ok(match command {
         Command::Get { key, revision, raw } => {
             let Got { key, found, revision, raw, .. } = Get { key, revision, raw }.run(session, sink).await?;
@@ -112,7 +112,8 @@ async fn run(command: Command, session: &Session, sink: &mut dyn Sink) -> Result
             Answer::Incremented { value, revision }
         }
         Command::Scan { prefix, from, limit, keys_only, revision } => {
-            Answer::Scanned(Scan { prefix, from, to: None, limit, keys_only, revision }.run(session, sink).await?.page)
+            let scan = Scan { prefix, from, to: None, limit: Some(limit), keys_only, revision };
+            Answer::Scanned(scan.run(session, sink).await?.page)
         }
         Command::Transact(transaction) => transacted(transact(transaction).run(session, sink).await?),
         Command::Watch { request, count } => watch(request, count).run(session, sink).await.map(|_| Answer::Told)?,
@@ -183,7 +184,7 @@ fn transacted(Transacted { succeeded, results, revision }: Transacted) -> Answer
         txn::Step::Get { key, found } => Step::Get { key, found },
         txn::Step::Set => Step::Set,
         txn::Step::Deleted { deleted, more } => Step::Deleted { deleted, more },
-        txn::Step::Scanned { items, next } => Step::Scanned { items, next },
+        txn::Step::Scanned { items, next, .. } => Step::Scanned { items, next },
         // This is how the released type says that a read stopped before `key`.
         txn::Step::Unread { key } => Step::Scanned { items: Vec::new(), next: Some(key) },
         txn::Step::Touched | txn::Step::Incremented(_) | txn::Step::Counted { .. } | txn::Step::Nested { .. } => {

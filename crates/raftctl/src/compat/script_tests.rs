@@ -197,6 +197,6 @@ fn a_closed_output_ends_the_script() {
     let mut pretend = Pretend::default();
     let error =
         run(&b"set a 1\nset b 2\n"[..], true, &mut output, |command, _| Ok(pretend.execute(command))).unwrap_err();
-    assert_eq!(error.kind(), io::ErrorKind::BrokenPipe);
+    assert!(error.to_string().contains("the rest of the script was not run"), "{error}");
     assert_eq!(pretend.0.len(), 1);
 }

@@ -4,30 +4,37 @@ use std::fmt::Display;
 use std::io::{self, Write};
 use std::path::PathBuf;
 
+use clap::builder::{PathBufValueParser, TypedValueParser};
 use kv_client::{Credentials, Options, Tls};
+use raftd_syntax::path::refuse_tilde;
 
 use crate::password;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Security {
     /// Use TLS, and verify the servers with this CA certificate (PEM).
-    #[arg(long, env = "RAFTCTL_CACERT", value_name = "FILE")]
+    #[arg(long, env = "RAFTCTL_CACERT", value_name = "FILE", value_parser = file())]
     cacert: Option<PathBuf>,
     /// Client certificate (PEM); its common name is the user.
-    #[arg(long, env = "RAFTCTL_CERT", value_name = "FILE")]
+    #[arg(long, env = "RAFTCTL_CERT", value_name = "FILE", value_parser = file())]
     cert: Option<PathBuf>,
     /// Private key of the client certificate (PEM).
-    #[arg(long, env = "RAFTCTL_KEY", value_name = "FILE")]
+    #[arg(long, env = "RAFTCTL_KEY", value_name = "FILE", value_parser = file())]
     key: Option<PathBuf>,
     /// Authenticate as this user; the password comes from --password-file, RAFTCTL_PASSWORD or a prompt.
     #[arg(long, env = "RAFTCTL_USER", value_name = "NAME", hide_env_values = true)]
     user: Option<String>,
     /// File with the password of --user.
-    #[arg(long, env = "RAFTCTL_PASSWORD_FILE", value_name = "FILE")]
+    #[arg(long, env = "RAFTCTL_PASSWORD_FILE", value_name = "FILE", value_parser = file())]
     password_file: Option<PathBuf>,
     /// Send passwords without TLS, on a private network; the nodes need the same flag.
     #[arg(long, env = "RAFTCTL_ALLOW_PLAINTEXT_PASSWORDS", value_parser = clap::builder::BoolishValueParser::new())]
     allow_plaintext_passwords: bool,
+}
+
+/// No shell has seen a path in a variable of a service or a container.
+fn file() -> impl TypedValueParser<Value = PathBuf> {
+    PathBufValueParser::new().try_map(refuse_tilde)
 }
 
 impl Security {

@@ -72,6 +72,9 @@ impl fmt::Display for Findings {
 pub(crate) enum CopyError {
     #[error("{0}")]
     Usage(String),
+    /// A check that all copies share has failed.
+    #[error("{1}")]
+    Obstacle(FailureKind, String),
     #[error("{0} has Redis keys; pass --replace to delete them first")]
     NotEmpty(Side),
     #[error("the cluster cannot hold some keys: {0}; shrink or delete them in the source")]
@@ -106,6 +109,7 @@ impl CopyError {
         let of_kind = |kind| CommandError::new(kind, "");
         let failed = match &self {
             Self::Usage(_) => of_kind(FailureKind::Usage),
+            Self::Obstacle(kind, _) => of_kind(*kind),
             Self::NotEmpty(_) | Self::Differs(_) | Self::Written(_) => of_kind(FailureKind::Conflict),
             Self::Unfit(_) => of_kind(FailureKind::TooLarge),
             Self::Lost(..) => of_kind(FailureKind::Unavailable),

@@ -1,10 +1,10 @@
-//! Asks before a command that may be a mistake. Without a terminal, it prints a warning instead.
+//! Asks on a terminal before a command carries out the plan that it has made.
 
 use std::io::{self, IsTerminal, Write};
 
 use crate::error::CommandError;
 use crate::output::Outcome;
-use crate::spec::{Invocation, Mode, Proposal};
+use crate::spec::{Invocation, Proposal};
 
 /// Runs `invocation`, and then what it proposes, as far as the user agrees. Both `ask` and `run` need the `shell`.
 ///
@@ -20,24 +20,16 @@ pub(crate) fn run<S>(
     let agrees = |shell: &mut S, question: &str| {
         matches!(&*ask(shell, question).unwrap_or_default().trim().to_lowercase(), "y" | "yes")
     };
-    let refusal = |message| Ok(Err(invocation.spec.blame(CommandError::usage(message).cancelled())));
     if let Some(note) = &invocation.note {
         // The command does not depend on its note.
         let _ = writeln!(io::stderr(), "note: {note}");
     }
-    if let Mode::Confirm(caution) = invocation.mode() {
-        if !can_ask {
-            // The command does not depend on its warning.
-            let _ = writeln!(io::stderr(), "warning: {}", caution.warning);
-        } else if !agrees(shell, caution.question) {
-            return refusal(caution.declined);
-        }
-    }
+
     let outcome = run(shell, invocation)?;
     let proposal = outcome.as_ref().ok().and_then(|report| invocation.command.proposal_of_any(&**report));
     let Some(Proposal { question, declined, command }) = proposal else { return Ok(outcome) };
     if question.as_deref().is_some_and(|question| can_ask && !agrees(shell, question)) {
-        return refusal(declined);
+        return Ok(Err(invocation.spec.blame(CommandError::usage(declined).cancelled())));
     }
     run(shell, &Invocation::new(invocation.spec, command))
 }

@@ -88,6 +88,7 @@ mod tests {
             assert_eq!(read(&format!("--timeout 1s {command}")).unwrap().words.join(&b' '), command.as_bytes());
         }
         assert!(read("--frob get k").is_err());
+        assert!(read("--cacert=~/ca.pem get k").is_err_and(|error| error.to_string().contains("only a shell expands")));
     }
 
     #[test]

@@ -315,6 +315,22 @@ pub(crate) mod tests {
     }
 
     #[test]
+    fn a_path_with_a_tilde_is_refused_since_no_shell_has_expanded_it() {
+        for line in [
+            "backup ~/monday.raftd",
+            "record ~/election.html",
+            "import file ~/keys.jsonl",
+            "export --from-backup ~/monday.raftd",
+            "revert --all --from-backup=~/monday.raftd",
+            "user add alice --new-password-file ~/password",
+            "import etcd a:1 --etcd-cacert ~/ca.pem",
+            "import redis rediss://a --redis-cacert ~/ca.pem",
+        ] {
+            assert_usage(line, "only a shell expands ~");
+        }
+    }
+
+    #[test]
     fn mistakes_are_explained() {
         assert_usage("sett k v", "did you mean `set`?");
         assert_usage("snapshot save a.db", "`backup FILE` saves a snapshot");

@@ -48,7 +48,7 @@ pub(crate) fn run<Out: Write, Notes: Write>(
             Ok(None) => break,
             Ok(Some(line)) => match read(line) {
                 Ok(None) => continue,
-                Ok(Some(invocation)) => execute(invocation, output)?,
+                Ok(Some(invocation)) => execute(invocation, output).map_err(|error| cut_short(error, &mut input))?,
                 Err(error) => Err(error),
             },
             Err(error) => {
@@ -58,7 +58,7 @@ pub(crate) fn run<Out: Write, Notes: Write>(
             }
         };
 
-        let exit = output.write_outcome(&result)?;
+        let exit = output.write_outcome(&result).map_err(|error| cut_short(error, &mut input))?;
         if result.is_err() {
             first_failure.get_or_insert(exit);
             if !keep_going {
@@ -68,6 +68,12 @@ pub(crate) fn run<Out: Write, Notes: Write>(
     }
 
     Ok(first_failure.unwrap_or(Exit::DONE))
+}
+
+/// A reader that leaves early, as `head` does, is no failure by itself. It is one if the script has further lines.
+fn cut_short(error: io::Error, input: &mut impl BufRead) -> io::Error {
+    let is_at_end = input.fill_buf().is_ok_and(<[u8]>::is_empty);
+    if is_at_end { error } else { io::Error::other(format!("{error}; the rest of the script was not run")) }
 }
 
 /// Removes the byte-order mark that some editors write before the first line.

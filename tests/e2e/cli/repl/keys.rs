@@ -84,7 +84,8 @@ fn ctrl_c_drops_the_rest_of_a_paste_with_or_without_brackets() {
 fn ctrl_c_at_a_question_drops_the_rest_of_a_paste() {
     let cluster = Cluster::start(1);
     let mut terminal = repl(&cluster);
-    enter(&mut terminal, "\x1b[200~del --prefix ''\r# comment\rset a 1\x1b[201~");
+    answers(&mut terminal, "set b 1", "set, revision 1");
+    enter(&mut terminal, "\x1b[200~revert b --to 0\r# comment\rset a 1\x1b[201~");
     sees(&mut terminal, "[y/N]");
 
     terminal.send(ControlCode::EndOfText).unwrap();

@@ -12,7 +12,9 @@ use kv_store::auth::ROOT;
 
 use self::own_role::OwnRole;
 use crate::arguments::Arguments;
-use crate::commands::keys::range::{FROM_KEY, PREFIX, SHORT_BOUNDS, TO_KEY, selection};
+use crate::commands::keys::range::{
+    ALL, FROM_KEY, PREFIX, SHORT_BOUNDS, TO_KEY, all_keys, selection, with_named_start,
+};
 use crate::error::CommandError;
 use crate::output::json::{Json, bytes_field, joined, json};
 use crate::output::text::Text;
@@ -56,11 +58,11 @@ pub(crate) const COMMANDS: &[Spec] = &[
         usage: ROLE_USAGE,
         summary: "manage roles and their permissions",
         words: (1, 4),
-        flags: &[PREFIX, FROM_KEY, TO_KEY],
+        flags: &[PREFIX, FROM_KEY, TO_KEY, ALL],
         unlisted_flags: SHORT_BOUNDS,
-        notes: "PERMISSION is read, write or readwrite. KEYS is KEY, --prefix P, or\n\
+        notes: "PERMISSION is read, write or readwrite. KEYS is KEY, --prefix P, --all, or\n\
                 --from-key KEY [--to-key END]; `revoke` takes them exactly as they were granted.\n\
-                --prefix '' stands for all keys. The role root is built in and has all permissions.",
+                The role root is built in and has all permissions.",
         examples: &[
             "role add app",
             "role grant app readwrite --prefix app/",
@@ -131,7 +133,10 @@ fn parse_role(arguments: &Arguments) -> Parsed {
         [b"add", role] => Change::AddRole { role: name(role)? },
         [b"delete", role] => Change::DeleteRole { role: name(role)? },
         [b"grant", role, granted, key @ ..] => {
-            Change::GrantPermission { role: name(role)?, permission: permission(granted)?, keys: keys(key, arguments)? }
+            let permission = permission(granted)?;
+            let keys = keys(key, arguments)?;
+            let keys = if arguments.has(ALL.name) { keys } else { with_named_start(keys)? };
+            Change::GrantPermission { role: name(role)?, permission, keys }
         }
         [b"revoke", role, key @ ..] => Change::RevokePermission { role: name(role)?, keys: keys(key, arguments)? },
         _ => return Err(format!("expected role {ROLE_USAGE}")),
@@ -180,7 +185,7 @@ fn new_password(user: &[u8], arguments: &Arguments) -> Result<Option<NewPassword
     } else if user.contains(&b':') {
         Err(NO_ARGUMENT.to_owned())
     } else {
-        Ok(Some(NewPassword { user: name(user)?, file: arguments.path("--new-password-file") }))
+        Ok(Some(NewPassword { user: name(user)?, file: arguments.path("--new-password-file")? }))
     }
 }
 
@@ -198,8 +203,9 @@ fn permission(word: &[u8]) -> Result<Permission, String> {
 }
 
 fn keys(words: &[&[u8]], arguments: &Arguments) -> Result<Keys, String> {
-    let keys = selection(words.first().copied(), arguments).filter(|_| words.len() <= 1);
-    keys.ok_or_else(|| "invalid KEYS: expected KEY, --prefix P, or --from-key KEY [--to-key END]".to_owned())
+    let select = if arguments.has(ALL.name) { all_keys } else { selection };
+    let keys = select(words.first().copied(), arguments).filter(|_| words.len() <= 1);
+    keys.ok_or_else(|| "invalid KEYS: expected KEY, --prefix P, --all, or --from-key KEY [--to-key END]".to_owned())
 }
 
 fn with_password(change: &Change<NewPassword>) -> Result<Change, CommandError> {
@@ -282,6 +288,10 @@ fn role_text(role: &RoleInfo) -> String {
     let mut text = quote(role.name.as_bytes());
     for (keys, permission) in &role.permissions {
         text += &format!("\n  {permission}");
+        if *keys == Keys::Prefix(Bytes::new()) {
+            text += " --all";
+            continue;
+        }
         for (name, bytes) in parts(keys) {
             let flag = if name == "key" { String::new() } else { format!(" --{name}") };
             text += &format!("{flag} {}", quote(&bytes));

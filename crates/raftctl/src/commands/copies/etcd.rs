@@ -11,7 +11,7 @@ mod target;
 use std::time::Duration;
 
 use etcd_api::{Event, KeyValue, event_type};
-use kv_client::{Client, Keys};
+use kv_client::{Client, Keys, Op};
 use raftd_syntax::progress::Progress;
 use tokio::sync::Notify;
 
@@ -22,6 +22,7 @@ use self::plan::Start;
 use self::source::{Goal, Pager, Source};
 use self::tally::{Imported, Phase, SharedTally};
 use self::target::{Change, Target};
+use super::preflight::{self, Amount, Forecast, Largest};
 use crate::error::CommandError;
 use crate::output::json::{Json, json};
 use crate::output::text::{Text, counted};
@@ -45,7 +46,8 @@ impl Command for Plan {
 impl Report for Imported {
     fn text(&self, _: bool) -> Text {
         let Self { is_following, keys, size_bytes, leased, changes, split_revisions, etcd_revision, .. } = *self;
-        let copied = format!("copied {} ({})", counted(keys, "key"), units::size(size_bytes));
+        let deleted = if self.deleted > 0 { format!("deleted {}, ", self.deleted) } else { String::new() };
+        let copied = format!("{deleted}copied {} ({})", counted(keys, "key"), units::size(size_bytes));
         let skipped = if self.is_exact { String::new() } else { format!(", skipped {leased} with a lease") };
         let split = format!("revisions of etcd that were too large to apply atomically: {split_revisions}");
         let inexact = "revisions and leases are not kept: that needs the role root and feature level 4";
@@ -67,7 +69,12 @@ impl Report for Imported {
             "keys": self.keys, "bytes": self.size_bytes, "leased": self.leased,
             "changes": self.changes, "split_revisions": self.split_revisions,
             "etcd_revision": self.etcd_revision, "revision": self.revision, "exact": self.is_exact,
+            "deleted": self.deleted,
         })
+    }
+
+    fn is_negative(&self) -> bool {
+        self.leased > 0
     }
 }
 
@@ -108,17 +115,19 @@ struct Import<'a> {
 
 impl Import<'_> {
     async fn run(mut self, plan: &Plan, stop: &Notify, copied: impl FnOnce(Imported)) -> Result<(), ImportError> {
-        let keys = Keys::Prefix(plan.prefix.clone());
-        if self.target.has_any(&keys).await? && plan.start == Start::Empty {
-            return Err(ImportError::NotEmpty);
-        }
         let resumed = if let Start::From(next) = plan.start { Some(next - 1) } else { None };
+        let (forecast, unleased_keys) = self.check(plan, resumed).await?;
+        let approval = forecast.approve()?;
+
+        // The copy starts from a revision after the check, so that etcd has no more time to compact it than the copy takes.
         let (revision, count) = self.source.count(resumed).await?;
         self.etcd_keys = count;
-        // Only now that etcd has shown that it can be read.
-        self.target.continue_above(revision).await?;
+        self.target.continue_above(revision, &approval).await?;
+
         if plan.start == Start::Replace {
-            self.target.delete(keys).await?;
+            // Only now is it known whether keys with a lease are copied. If they are not, nothing has changed yet.
+            let keys = if self.target.is_exact() { count.cast_unsigned() } else { unleased_keys };
+            self.target.delete(&plan.prefix, &Forecast { keys, ..forecast }.approve()?).await?;
         }
         if resumed.is_none() {
             self.copy(plan, revision).await?;
@@ -141,6 +150,57 @@ impl Import<'_> {
             self.leases.release(&mut self.source, &self.target).await?;
         }
         Ok(())
+    }
+
+    /// Takes every step before the first write. Also returns how many keys have no lease, at most.
+    async fn check(&mut self, plan: &Plan, resumed: Option<i64>) -> Result<(Forecast, u64), ImportError> {
+        let client = self.target.client;
+        let keys = Keys::Prefix(plan.prefix.clone());
+        let has_keys = self.target.has_any(&keys).await?;
+        if has_keys && plan.start == Start::Empty {
+            return Err(ImportError::NotEmpty);
+        }
+
+        let (revision, count) = self.source.count(resumed).await?;
+        self.tally.change(|tally| tally.phase = Phase::Checking);
+        let is_same_cluster = client.status().await?.cluster.is_some_and(|id| self.source.is_cluster(&id));
+
+        // A further pass over etcd is worth its time only if there are keys here that a failed copy would have destroyed.
+        let mut amount = Amount { keys: count.cast_unsigned(), cost_bytes: 0 };
+        let mut here = Amount::default();
+        let mut leased_keys = 0;
+        if has_keys && resumed.is_none() && !is_same_cluster {
+            preflight::rehearse(client, Op::Delete(keys)).await?;
+            (amount, leased_keys) = self.take_inventory(plan, revision).await?;
+            here = Amount::in_store(client, &plan.prefix).await?;
+        }
+
+        let forecast = if plan.start == Start::Replace {
+            Forecast::of_store(client, amount.keys, amount.cost_bytes, Some(here)).await
+        } else {
+            // At best, the copy overwrites all keys that are here.
+            Forecast::of_store(client, amount.keys, amount.cost_bytes.saturating_sub(here.cost_bytes), None).await
+        };
+        Ok((Forecast { is_same_cluster, ..forecast }, amount.keys - leased_keys))
+    }
+
+    /// Reads all keys, and fails if the cluster would refuse one. Also returns how many have a lease.
+    async fn take_inventory(&mut self, plan: &Plan, revision: i64) -> Result<(Amount, u64), ImportError> {
+        let mut amount = Amount::default();
+        let mut largest = Largest::default();
+        let mut leased_keys = 0;
+
+        let mut pager = Pager::new(plan, revision);
+        while let Some((_, items)) = pager.next(&mut self.source).await? {
+            for item in &items {
+                amount.add(Change::set(revision, item)?.size_bytes());
+                largest.note(&item.key, &item.value);
+                leased_keys += u64::from(item.lease != 0);
+            }
+        }
+
+        largest.rehearse(self.target.client).await?;
+        Ok((amount, leased_keys))
     }
 
     async fn copy(&mut self, plan: &Plan, revision: i64) -> Result<(), ImportError> {

@@ -1,7 +1,7 @@
 //! `export`: writes the keys of one revision, or of a backup, to standard output. `export redis` shares its row, and is in `redis/`.
 
 use std::collections::BTreeMap;
-use std::io::{self, IsTerminal, Write};
+use std::io;
 
 use bytes::Bytes;
 use kv_client::{Get, KeyValue, Keys, LeaseId, Revision};
@@ -10,7 +10,8 @@ use raftd_syntax::progress::Progress;
 
 use super::file::backup_file::{open_backup, read_backup};
 use super::file::input::{Source, off_thread};
-use super::file::record::{INCOMPLETE, Record};
+use super::file::output::Output;
+use super::file::record::Record;
 use super::redis::{self, Direction};
 use crate::arguments::Arguments;
 use crate::commands::keys::kv::REVISION;
@@ -47,7 +48,7 @@ pub(crate) const COMMANDS: &[Spec] = &[Spec {
             UTF-8 are in base64, under key_b64 or value_b64. A key that expires has ttl_ms, the time\n\
             that it has left; that is 0 if its expiry has ended since the revision.\n\
             The result goes to standard error. The export is complete only if the exit code is 0.\n\
-            If it fails, its last line is one that `import file` refuses.\n\n\
+            If it fails or is killed, `import file` refuses what it has written.\n\n\
             Redis keys are not among those lines. `export redis` copies them to TARGET, which is\n\
             redis://[[USER:]PASSWORD@]HOST[:PORT][/DB], or rediss:// for TLS, of Redis 7.0 or later or\n\
             of Valkey. Stop the writers first. All databases that have keys are copied, or only the one named;\n\
@@ -83,24 +84,27 @@ impl Export {
             revision: arguments.revision()?,
             backup: arguments
                 .value("--from-backup")
-                .map(|name| if name == b"-" { Source::StandardInput } else { Source::file(name) }),
+                .map(|name| if name == b"-" { Ok(Source::StandardInput) } else { Source::file(name) })
+                .transpose()?,
         }))
     }
 
-    async fn of_cluster(&self, session: &Session) -> Result<Exported, CommandError> {
+    async fn of_cluster(&self, session: &Session, output: Output) -> Result<Exported, CommandError> {
         let all = Get::all(Keys::Prefix(self.prefix.clone()));
         let mut range = session.client().range(all, self.revision.map(Revision), session.reads()).await?;
-        let mut out = Writer::new(self.revision.unwrap_or(range.revision().0));
+        let mut out = Writer::new(output, self.revision.unwrap_or(range.revision().0));
         while out.exported.is_read
             && let Some(page) = range.next().await?
         {
             let records = with_expiries(page, session).await?;
             out = off_thread(move || out.write(records).map(|()| out)).await?;
         }
-        if self.may_mislead(&out.exported) {
-            out.exported.redis = Omitted::in_cluster(session).await;
+
+        let mut exported = out.finish()?;
+        if self.may_mislead(&exported) {
+            exported.redis = Omitted::in_cluster(session).await;
         }
-        Ok(out.exported)
+        Ok(exported)
     }
 
     /// Whether the user may believe that the export has the Redis keys too.
@@ -109,7 +113,7 @@ impl Export {
     }
 
     /// Reads the backup twice: its checksum and its leases follow its keys.
-    fn of_backup(&self, source: &Source) -> Result<Exported, CommandError> {
+    fn of_backup(&self, source: &Source, output: Output) -> Result<Exported, CommandError> {
         let mut file = open_backup(source)?;
         let (mut progress, mut checked) = (Progress::begin(), 0);
         let mut redis = BackupCheck::new();
@@ -125,7 +129,7 @@ impl Export {
             return Err(source
                 .error(format!("it has the revisions {oldest} to {revision}, and not {past}; use another backup")));
         }
-        let mut out = Writer::new(past.unwrap_or(revision).0);
+        let mut out = Writer::new(output, past.unwrap_or(revision).0);
         let record = |KeyValue { key, value, lease, .. }| {
             Record::new(key, value, lease.map(|id| leases.get(&id).map_or(0, |lease| lease.left_ms)))
         };
@@ -139,10 +143,12 @@ impl Export {
             out.write(records)?;
             Ok(out.exported.is_read && !is_past_the_end)
         })?;
-        if self.may_mislead(&out.exported) {
-            out.exported.redis = redis.finish().map_or(Omitted::Unknown, |redis| Omitted::of(&redis));
+
+        let mut exported = out.finish()?;
+        if self.may_mislead(&exported) {
+            exported.redis = redis.finish().map_or(Omitted::Unknown, |redis| Omitted::of(&redis));
         }
-        Ok(out.exported)
+        Ok(exported)
     }
 }
 
@@ -150,15 +156,11 @@ impl Command for Export {
     type Report = Exported;
 
     async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Exported, CommandError> {
-        let exported = match (self.backup.clone(), self.clone()) {
-            (Some(source), this) => off_thread(move || this.of_backup(&source)).await,
-            (None, _) => self.of_cluster(session).await,
-        };
-        if exported.is_err() && !io::stdout().is_terminal() {
-            // The lines so far look like a whole export, and a pipe does not pass the exit code on. The error is reported anyway.
-            let _ = writeln!(io::stdout(), "{INCOMPLETE}");
+        let output = Output::standard().map_err(|error| CommandError::unwritable(&error))?;
+        match (self.backup.clone(), self.clone()) {
+            (Some(source), this) => off_thread(move || this.of_backup(&source, output)).await,
+            (None, _) => self.of_cluster(session, output).await,
         }
-        exported
     }
 
     fn mode(&self) -> Mode {
@@ -201,13 +203,15 @@ async fn times_left(items: &[KeyValue], session: &Session) -> Result<BTreeMap<By
 
 /// Standard output.
 struct Writer {
+    output: Output,
     exported: Exported,
     progress: Progress,
 }
 
 impl Writer {
-    fn new(revision: u64) -> Self {
+    fn new(output: Output, revision: u64) -> Self {
         Self {
+            output,
             exported: Exported {
                 keys: 0,
                 expiring: 0,
@@ -221,13 +225,13 @@ impl Writer {
     }
 
     fn write(&mut self, records: impl IntoIterator<Item = Record>) -> Result<(), CommandError> {
-        let (mut lines, mut out) = (Vec::new(), io::stdout().lock());
+        let mut lines = Vec::new();
         for record in records {
             record.write(&mut lines);
             self.exported.keys += 1;
             self.exported.size_bytes += record.size_bytes() as u64;
         }
-        if out.is_terminal() {
+        if self.output.is_terminal() {
             lines = String::from_utf8_lossy(&lines)
                 .lines()
                 .flat_map(|line| (harmless_json(line) + "\n").into_bytes())
@@ -235,11 +239,22 @@ impl Writer {
         } else {
             self.progress.update(|| format!("exported {}", counted(self.exported.keys, "key")));
         }
-        match out.write_all(&lines).and_then(|()| out.flush()) {
-            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => self.exported.is_read = false,
-            written => written.map_err(|error| CommandError::unwritable(&error))?,
-        }
+        self.exported.is_read &= is_read(self.output.write(&lines))?;
         Ok(())
+    }
+
+    fn finish(mut self) -> Result<Exported, CommandError> {
+        self.exported.is_read &= is_read(self.output.finish())?;
+        Ok(self.exported)
+    }
+}
+
+/// Whether the reader was still there for a write.
+fn is_read(written: io::Result<()>) -> Result<bool, CommandError> {
+    match written {
+        Ok(()) => Ok(true),
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(false),
+        Err(error) => Err(CommandError::unwritable(&error)),
     }
 }
 

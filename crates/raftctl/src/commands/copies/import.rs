@@ -7,17 +7,17 @@ use crate::spec::{FlagSpec, Spec};
 
 pub(crate) const COMMANDS: &[Spec] = &[Spec {
     name: "import",
-    usage: "etcd ENDPOINT [--prefix P] [--once] [--replace] [--merge] [--from REV] | redis SOURCE [--replace] [--dry-run] | file FILE [--prefix P] [--replace] [--keep-existing] [--dry-run]",
+    usage: "etcd ENDPOINT [--prefix P] [--once] [--replace] [--merge] [--from REV] | redis SOURCE [--replace] [--dry-run] | file FILE [--prefix P] [--replace] [--merge] [--keep-existing] [--dry-run]",
     summary: "copy the keys of a running etcd and follow its changes, or those of a Redis or a file",
     words: (2, 2),
     flags: &[
         FlagSpec::valued("--prefix", "P", "only the keys that begin with P"),
         FlagSpec::switch("--once", "stop after the copy; with --from, after catching up"),
         FlagSpec::switch("--replace", "first delete the keys here that begin with P, or all keys"),
-        FlagSpec::switch("--merge", "keep the keys here, unless etcd has the same ones"),
+        FlagSpec::switch("--merge", "overwrite the keys here that the source has too, and keep the others"),
         FlagSpec::switch("--keep-existing", "import only the keys of FILE that do not exist here"),
         FlagSpec::valued("--from", "REV", "resume an import: skip the copy, and follow from etcd's revision REV"),
-        FlagSpec::switch("--dry-run", "only check the file, or name what would not work of a Redis"),
+        FlagSpec::switch("--dry-run", "only check and count; of a Redis, also name what would not work"),
         FlagSpec::valued("--etcd-user", "NAME", "authenticate to etcd as this user"),
         FlagSpec::valued("--etcd-password-file", "FILE", "its password; else RAFTCTL_ETCD_PASSWORD, else a prompt"),
         FlagSpec::valued("--etcd-cacert", "FILE", "use TLS, and verify etcd with this CA certificate (PEM)"),
@@ -44,8 +44,10 @@ pub(crate) const COMMANDS: &[Spec] = &[Spec {
                 here, unless --replace empties them. Other keys than those of Redis are not touched.\n\n\
                 FILE is the output of `export`, `consul kv export` or `etcdctl get -w json`, also\n\
                 compressed with gzip; - is standard input.\n\
-                The whole file is checked before anything is written. Its keys overwrite those\n\
-                here, up to 10,000 keys and 1 MiB in each revision.",
+                Keys that exist here must not differ from it, unless --merge, --keep-existing or --replace\n\
+                is given. Up to 10,000 keys and 1 MiB are one revision.\n\n\
+                Every import checks its source, the user's rights and the quota before it deletes anything.\n\
+                The exit code is 1 if it has skipped keys with a lease, or if the source may lack keys.",
     examples: &[
         "import etcd 127.0.0.1:2379",
         "import etcd https://etcd-1:2379,https://etcd-2:2379 --etcd-cacert ca.pem --prefix app/ --once",

@@ -51,8 +51,8 @@ impl Command for Plan {
             let copying = async {
                 let cluster = Endpoint::of_cluster(session, &tally).await?;
                 let job = match self.direction {
-                    Direction::Import => Job::prepare(self, redis, cluster, &tally).await?,
-                    Direction::Export => Job::prepare(self, cluster, redis, &tally).await?,
+                    Direction::Import => Job::prepare(self, session.client(), redis, cluster, &tally).await?,
+                    Direction::Export => Job::prepare(self, session.client(), cluster, redis, &tally).await?,
                 };
                 if self.is_dry_run { job.dry_run().await } else { job.run().await }
             };

@@ -3,8 +3,7 @@
 pub(crate) mod confirm_delete;
 
 use bytes::Bytes;
-use kv_client::{Expiry, Get, Item, Keys, Revision, ScanRequest};
-use kv_store::MAX_ANSWER_BYTES;
+use kv_client::{Expiry, Get, Item, KeyValue, Keys, LeaseId, Revision, ScanRequest};
 
 use super::kv::REVISION;
 use crate::arguments::Arguments;
@@ -13,21 +12,22 @@ use crate::hints;
 use crate::output::expiry::{expiry_fields, expiry_text};
 use crate::output::json::{Json, bytes_field, joined, json, optional_bytes};
 use crate::output::text::{Text, tabbed};
-use crate::output::{Report, Sink};
+use crate::output::{Form, Report, Sink};
 use crate::redis_data;
 use crate::session::Session;
-use crate::spec::{Caution, Command, FlagSpec, Mode, Parsed, Spec};
+use crate::spec::{Command, FlagSpec, Parsed, Spec};
 use crate::words::{printable, quote};
 
 pub(crate) const PREFIX: FlagSpec = FlagSpec::valued("--prefix", "P", "the keys that begin with P");
 pub(crate) const FROM_KEY: FlagSpec = FlagSpec::valued("--from-key", "KEY", "the keys from KEY on, inclusive");
 pub(crate) const TO_KEY: FlagSpec = FlagSpec::valued("--to-key", "END", "the keys before END, exclusive");
+pub(crate) const ALL: FlagSpec = FlagSpec::switch("--all", "all keys");
 
 /// The short spellings of the bounds. `watch` cannot have the first one, because its `--from` is a revision.
 pub(crate) const SHORT_BOUNDS: &[(&str, FlagSpec)] = &[("--from", FROM_KEY), ("--to", TO_KEY)];
 
-/// The default `--limit` of a `scan`.
-pub(super) const DEFAULT_SCAN_LIMIT: u32 = 1_000;
+/// The default `--limit` of a `scan` on a terminal.
+const SCREEN_LIMIT: u32 = 1_000;
 
 const DELETE_USAGE: &str = "KEY | --prefix P | --from-key KEY [--to-key END] | --all";
 
@@ -42,15 +42,14 @@ pub(crate) const COMMANDS: &[Spec] = &[
             PREFIX,
             FROM_KEY,
             TO_KEY,
-            FlagSpec::valued("--limit", "N", "at most N keys (default 1,000)"),
+            FlagSpec::valued("--limit", "N", "at most N keys (default: all; 1,000 on a terminal)"),
             FlagSpec::switch("--keys", "print only the keys"),
             REVISION,
         ],
         unlisted_flags: SHORT_BOUNDS,
         notes: "`scan P` is short for `scan --prefix P`, and --from for --from-key.\n\
-                A page also ends at 1 MiB, or earlier with --rev. If there are more keys, `next`\n\
-                is the first key of the next page. To read all pages at one revision, pass the\n\
-                first page's `revision` as --rev. With --to-key, expiries are not shown.",
+                All keys are from one revision. If a limit leaves keys out, `next` is the first of\n\
+                them. To go on from there in the same state, pass the answer's `revision` as --rev.",
         examples: &["scan", "scan config/", "scan --keys --limit 10", "scan user/ --from-key user/500 --rev 12"],
         parse: Scan::parse,
         ..Spec::DEFAULT
@@ -73,12 +72,11 @@ pub(crate) const COMMANDS: &[Spec] = &[
         usage: DELETE_USAGE,
         summary: "delete a key, the keys with a prefix or in a range, or all keys",
         words: (0, 1),
-        flags: &[PREFIX, FROM_KEY, TO_KEY, FlagSpec::switch("--all", "all keys")],
+        flags: &[PREFIX, FROM_KEY, TO_KEY, ALL],
         unlisted_flags: SHORT_BOUNDS,
         notes: "Exit code 1 if nothing was deleted.\n\
                 All keys are deleted in one revision (below feature level 4: 10,000 at a time).\n\
-                An empty P matches every key, as in `--prefix \"$APP\"` with APP unset.\n\
-                In that case raftctl asks first on a terminal, and prints a warning in a script.",
+                An empty P or KEY is refused, because it may be a variable that is not set.",
         examples: &["del config/color", "del --prefix session/", "del --from-key log/2024 --to-key log/2026"],
         writes: true,
         parse: Delete::parse,
@@ -111,6 +109,32 @@ pub(crate) fn checked_selection(arguments: &Arguments) -> Result<Option<Keys>, S
     Ok(keys)
 }
 
+/// The [`checked_selection`] of a command that changes keys, or all keys if it has only `--all`.
+pub(crate) fn selection_to_change(arguments: &Arguments) -> Result<Option<Keys>, String> {
+    if arguments.has(ALL.name) {
+        return Ok(all_keys(arguments.word(0), arguments));
+    }
+    checked_selection(arguments)?.map(with_named_start).transpose()
+}
+
+/// What `--all` selects; `None` if it stands beside another selection.
+pub(crate) fn all_keys(key: Option<&[u8]>, arguments: &Arguments) -> Option<Keys> {
+    let has_range = [PREFIX, FROM_KEY, TO_KEY].iter().any(|flag| arguments.has(flag.name));
+    (key.is_none() && !has_range).then(|| Keys::Prefix(Bytes::new()))
+}
+
+/// Refuses keys that have an empty start, as `--prefix "$APP"` has while APP is unset. Every command that deletes, overwrites or
+/// grants a range of keys calls this.
+pub(crate) fn with_named_start(keys: Keys) -> Result<Keys, String> {
+    if !keys.start().is_empty() {
+        return Ok(keys);
+    }
+    Err(match keys.end() {
+        None => "an empty prefix or start matches every key; write --all if you mean that".to_owned(),
+        Some(_) => "the start of the range is empty; name its first key".to_owned(),
+    })
+}
+
 /// The keys that begin with `prefix` and lie between the bounds.
 pub(super) fn keys_within(prefix: &[u8], from: Option<&[u8]>, to: Option<&[u8]>) -> Result<Keys, String> {
     let from = from.unwrap_or_default();
@@ -136,19 +160,19 @@ pub(crate) struct Scan {
     pub(crate) prefix: Vec<u8>,
     pub(crate) from: Option<Vec<u8>>,
     pub(crate) to: Option<Vec<u8>>,
-    pub(crate) limit: u32,
+    pub(crate) limit: Option<u32>,
     pub(crate) keys_only: bool,
     pub(crate) revision: Option<u64>,
 }
 
 impl Scan {
     fn parse(arguments: &Arguments) -> Parsed {
-        let limit = arguments.number("--limit", DEFAULT_SCAN_LIMIT.into(), 1, u32::MAX.into())?;
+        let limit = arguments.optional_number("--limit", 1, u32::MAX.into())?;
         let scan = Self {
             prefix: prefix(arguments)?.to_vec(),
             from: arguments.value(FROM_KEY.name).map(<[u8]>::to_vec),
             to: arguments.value(TO_KEY.name).map(<[u8]>::to_vec),
-            limit: u32::try_from(limit).unwrap_or(u32::MAX),
+            limit: limit.map(|limit| u32::try_from(limit).unwrap_or(u32::MAX)),
             keys_only: arguments.has("--keys"),
             revision: arguments.revision()?,
         };
@@ -160,11 +184,17 @@ impl Scan {
         keys_within(&self.prefix, self.from.as_deref(), self.to.as_deref())
     }
 
-    async fn read_prefix(&self, session: &Session) -> Result<Scanned, CommandError> {
+    /// Reads in the first release's form, which takes one round trip. Returns `None` if that cannot give the whole answer: it has
+    /// no end bound, and the servers end its page at a limit of their own.
+    async fn read_at_once(&self, session: &Session, limit: u32) -> Result<Option<Scanned>, CommandError> {
+        if self.to.is_some() {
+            return Ok(None);
+        }
+
         let request = ScanRequest {
             prefix: self.prefix.clone().into(),
             from: self.from.clone().map(Bytes::from),
-            limit: self.limit,
+            limit,
             keys_only: self.keys_only,
             consistency: session.reads(),
             revision: self.revision.map(Revision),
@@ -174,38 +204,71 @@ impl Scan {
             Some(_) => (session.client().scan(request).await?, None),
             None => session.client().scan_with_expiries(request).await.map(|page| (page.found, page.details))?,
         };
+        if page.next.is_some() && page.items.len() < limit as usize {
+            return Ok(None);
+        }
+
         let items = page.items.into_iter().map(|item| Entry::of(item, self.keys_only)).collect();
         let page = Page { items, next: page.next.map(Into::into), revision: page.revision.0 };
-        Ok(Scanned { page, expiries: details.unwrap_or_default().expiries })
+        Ok(Some(Scanned { page, expiries: details.unwrap_or_default().expiries }))
     }
 
-    /// Reads one key more than it returns, to learn where the next page starts.
-    async fn read_range(&self, session: &Session) -> Result<Scanned, CommandError> {
-        let (keys, limit) = (self.keys().map_err(CommandError::usage)?, u64::from(self.limit));
-        let get = Get { keys, limit: limit + 1, keys_only: self.keys_only, count: false };
+    /// Reads any number of keys at one revision. Text goes to `sink` page by page, and only the last page is returned.
+    async fn read_pages(&self, session: &Session, limit: u32, sink: &mut dyn Sink) -> Result<Scanned, CommandError> {
+        // One key more is read, to learn where the rest starts.
+        let keys = self.keys().map_err(CommandError::usage)?;
+        let get = Get { keys, limit: u64::from(limit) + 1, keys_only: self.keys_only, count: false };
         let mut range = session.client().range(get, self.revision.map(Revision), session.reads()).await?;
-        let (mut items, mut size_bytes, mut next) = (Vec::new(), 0, None);
-        'pages: while let Some(page) = range.next().await? {
-            for item in page {
-                size_bytes += item.key.len() + item.value.len();
-                if items.len() as u64 == limit || (size_bytes > MAX_ANSWER_BYTES && !items.is_empty()) {
-                    next = Some(item.key.into());
-                    break 'pages;
+
+        let revision = self.revision.unwrap_or(range.revision().0);
+        let mut scanned = Scanned { page: Page { items: Vec::new(), next: None, revision }, expiries: Vec::new() };
+        while let Some(mut items) = range.next().await? {
+            let beyond = items.pop_if(|_| range.count() > limit.into());
+
+            // The JSON form is one line, so it waits for all keys.
+            if sink.form() == Form::Text && !items.is_empty() {
+                if !sink.send(&scanned) {
+                    break;
                 }
-                items.push(Entry::of(item.into(), self.keys_only));
+                scanned.page.items.clear();
+                scanned.expiries.clear();
+            }
+
+            // The history has no expiries.
+            if self.revision.is_none() {
+                scanned.expiries.extend(expiries(&items, session).await?);
+            }
+            scanned.page.items.extend(items.into_iter().map(|item| Entry::of(item.into(), self.keys_only)));
+            if let Some(beyond) = beyond {
+                scanned.page.next = Some(beyond.key.into());
             }
         }
-        let revision = self.revision.unwrap_or(range.revision().0);
-        Ok(Scanned { page: Page { items, next, revision }, expiries: Vec::new() })
+        Ok(scanned)
     }
+}
+
+/// The expiry of each item. One whose lease has ended since it was read has no time left.
+async fn expiries(items: &[KeyValue], session: &Session) -> Result<Vec<Option<Expiry>>, CommandError> {
+    let ids: Vec<LeaseId> = items.iter().filter_map(|item| item.lease).collect();
+    let mut states = session.client().lease_states(&ids, session.reads()).await?.into_iter();
+
+    let mut expiry = |id| match states.next().flatten() {
+        Some(lease) => Expiry::new(lease.left_ms, (!lease.is_of_key).then_some(id)),
+        None => Expiry::new(0, None),
+    };
+    Ok(items.iter().map(|item| item.lease.map(&mut expiry)).collect())
 }
 
 impl Command for Scan {
     type Report = Scanned;
 
     async fn run(&self, session: &Session, sink: &mut dyn Sink) -> Result<Scanned, CommandError> {
-        // The first release's scan has no end bound.
-        let scanned = if self.to.is_none() { self.read_prefix(session).await } else { self.read_range(session).await }?;
+        let limit = self.limit.unwrap_or(if sink.is_screen() { SCREEN_LIMIT } else { u32::MAX });
+        let scanned = match self.read_at_once(session, limit).await? {
+            Some(scanned) => scanned,
+            None => self.read_pages(session, limit, sink).await?,
+        };
+
         if scanned.page.items.is_empty() {
             hints::note_pattern(sink, "scan", &self.prefix);
             hints::note_cursor(sink, &self.prefix);
@@ -337,33 +400,15 @@ impl Report for Counted {
 
 // --- del -------------------------------------------------------------------------------------------------------------
 
-/// `del --prefix "$APP"` deletes every key if the variable is empty. Scripts may rely on that, so they only get a warning.
-const EMPTY_PREFIX: Caution = Caution {
-    question: "An empty prefix matches every key. Delete all keys? [y/N] ",
-    declined: "nothing was deleted",
-    warning: "an empty prefix deletes every key; `del --all` does so without this warning",
-};
-
 #[derive(Clone, Debug)]
 pub(crate) struct Delete {
     pub(crate) keys: Keys,
-    /// Whether the user has asked for all keys with `--all`.
-    pub(crate) means_all: bool,
 }
 
 impl Delete {
     fn parse(arguments: &Arguments) -> Parsed {
-        if arguments.value(FROM_KEY.name) == Some(b"") && !arguments.has(TO_KEY.name) {
-            // As in `--from-key "$FIRST"` with FIRST unset.
-            return Err("a range with an empty start and no end matches every key; `del --all` deletes them".to_owned());
-        }
-        let means_all = arguments.has("--all");
-        let keys = match checked_selection(arguments)? {
-            Some(keys) if !means_all => keys,
-            None if means_all && arguments.words.is_empty() && arguments.flags.len() == 1 => Keys::Prefix(Bytes::new()),
-            Some(_) | None => return Err(format!("expected del {DELETE_USAGE}")),
-        };
-        Ok(Box::new(Self { keys, means_all }))
+        let keys = selection_to_change(arguments)?.ok_or_else(|| format!("expected del {DELETE_USAGE}"))?;
+        Ok(Box::new(Self { keys }))
     }
 }
 
@@ -386,11 +431,6 @@ impl Command for Delete {
             redis_data::note_empty(session, sink, "del").await;
         }
         Ok(Deleted { deleted: written.result, revision: written.revision.0 })
-    }
-
-    fn mode(&self) -> Mode {
-        let may_be_mistake = self.keys == Keys::Prefix(Bytes::new()) && !self.means_all;
-        if may_be_mistake { Mode::Confirm(&EMPTY_PREFIX) } else { Mode::Ordinary }
     }
 }
 

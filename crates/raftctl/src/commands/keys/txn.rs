@@ -9,7 +9,7 @@ use kv_store::protocol::ANY_SIZE_LEVEL;
 
 use super::kv::{Value, found_fields, increment_fields, is_large, is_unsupported, write_error};
 use super::range::{Entry, page_fields};
-use crate::error::{CommandError, FailureKind};
+use crate::error::{CommandError, Exit, FailureKind};
 use crate::output::json::{Json, bytes_field, joined, json, optional};
 use crate::output::text::{Text, tabbed};
 use crate::output::{Report, Sink};
@@ -31,7 +31,7 @@ pub(crate) const COMMANDS: &[Spec] = &[Spec {
               set KEY VALUE [--ttl TIME | --lease ID | --keep-lease]\n  \
               touch KEY [--ttl TIME | --lease ID | --no-lease]\n  \
               incr KEY [BY]\n  \
-              del KEYS\n  \
+              del KEYS, or del --all\n  \
               scan [PREFIX] [--from-key KEY] [--to-key END] [--limit N] [--keys]\n  \
               count [PREFIX] [--from-key KEY] [--to-key END]\n  \
               a transaction in parentheses\n\n\
@@ -63,10 +63,13 @@ impl Command for Transact {
 
     /// The first release's form takes one round trip, and works with every server. The general form takes over if that one has
     /// refused the transaction for a limit of its own.
+    ///
+    /// With a scan, the order is reversed: the first form would cut its answer short, and still apply the writes.
     async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Transacted, CommandError> {
+        let first_form = self.txn.to_v1();
         let mut refusal = None;
-        if let Some(transaction) = self.txn.to_v1() {
-            match run_first_form(session, &transaction).await {
+        if let Some(transaction) = first_form.as_ref().filter(|transaction| !has_scan(transaction)) {
+            match run_first_form(session, transaction).await {
                 Err(error) if is_limit_of_first_form(&error) && self.has_room_for_reads(session).await => {
                     refusal = Some(error)
                 }
@@ -75,11 +78,14 @@ impl Command for Transact {
         }
 
         let op = Op::Txn(self.txn.clone());
-        let done = session.client().execute(op.clone()).await.map_err(|error| match refusal {
-            Some(refusal) if is_unsupported(&error) => refusal.into(),
-            Some(_) | None => write_error(error, has_large_value(&op)),
-        })?;
-        general_results(&op, done)
+        match (session.client().execute(op.clone()).await, refusal, first_form) {
+            (Ok(done), ..) => general_results(&op, done),
+            (Err(error), Some(refusal), _) if is_unsupported(&error) => Err(refusal.into()),
+            (Err(error), None, Some(transaction)) if is_unsupported(&error) => {
+                Ok(run_first_form(session, &transaction).await?)
+            }
+            (Err(error), ..) => Err(write_error(error, has_large_value(&op))),
+        }
     }
 }
 
@@ -131,8 +137,9 @@ fn read_step(get: &Get, OpPage { mut items, counted, next }: OpPage) -> Step {
         return Step::Counted { count: counted, more: next.is_some() };
     }
     let Keys::Key(key) = &get.keys else {
+        let is_cut = next.is_some() && (items.len() as u64) < get.limit;
         let items = items.into_iter().map(|item| Entry::of(item.into(), get.keys_only)).collect();
-        return Step::Scanned { items, next: next.map(Into::into) };
+        return Step::Scanned { items, next: next.map(Into::into), is_cut };
     };
     match next {
         Some(key) => Step::Unread { key: key.into() },
@@ -141,6 +148,10 @@ fn read_step(get: &Get, OpPage { mut items, counted, next }: OpPage) -> Step {
 }
 
 // --- the first release's form, which every server executes -----------------------------------------------------------
+
+fn has_scan(transaction: &Transaction) -> bool {
+    transaction.then.iter().chain(&transaction.otherwise).any(|operation| matches!(operation, Operation::Scan { .. }))
+}
 
 /// Nothing was applied then.
 fn is_limit_of_first_form(error: &kv_client::Error) -> bool {
@@ -166,8 +177,10 @@ fn first_form_step((operation, result): (&Operation, OperationResult)) -> Step {
         OperationResult::Deleted { keys, more } => Step::Deleted { deleted: keys, more },
         OperationResult::Scanned { items, next } => {
             let keys_only = matches!(operation, Operation::Scan { keys_only: true, .. });
+            let wants_more = matches!(operation, Operation::Scan { limit, .. } if items.len() < *limit as usize);
+            let is_cut = next.is_some() && wants_more;
             let items = items.into_iter().map(|item| Entry::of(item, keys_only)).collect();
-            Step::Scanned { items, next: next.map(Into::into) }
+            Step::Scanned { items, next: next.map(Into::into), is_cut }
         }
     }
 }
@@ -181,8 +194,8 @@ pub(crate) struct Transacted {
     pub(crate) revision: u64,
 }
 
-/// The result of one operation. The variant `Unread` and the fields `more` and `next` say that the transaction reached its limit
-/// of bytes or keys before the operation was complete.
+/// The result of one operation. The variant `Unread` and the fields `more` and `is_cut` say that the transaction reached its limit
+/// of bytes or keys before the operation was complete. It has such limits only below [`ANY_SIZE_LEVEL`].
 pub(crate) enum Step {
     Get { key: Vec<u8>, found: Option<Value> },
     Unread { key: Vec<u8> },
@@ -190,7 +203,7 @@ pub(crate) enum Step {
     Touched,
     Incremented(i64),
     Deleted { deleted: u64, more: bool },
-    Scanned { items: Vec<Entry>, next: Option<Vec<u8>> },
+    Scanned { items: Vec<Entry>, next: Option<Vec<u8>>, is_cut: bool },
     Counted { count: u64, more: bool },
     Nested { succeeded: bool, results: Vec<Self> },
 }
@@ -198,7 +211,13 @@ pub(crate) enum Step {
 impl Report for Transacted {
     fn text(&self, is_terminal: bool) -> Text {
         let last_line = format!("{}, revision {}", outcome(self.succeeded), self.revision);
-        Text::out(lines(&self.results, &last_line, is_terminal))
+        let out = lines(&self.results, &last_line, is_terminal);
+        let note = self.results.iter().any(Step::is_cut).then(|| {
+            format!(
+                "the transaction ran, but an operation stopped early; feature level {ANY_SIZE_LEVEL} has no such limit"
+            )
+        });
+        Text { out, note: note.unwrap_or_default() }
     }
 
     fn json(&self) -> Json {
@@ -208,6 +227,16 @@ impl Report for Transacted {
 
     fn is_negative(&self) -> bool {
         !self.succeeded
+    }
+
+    fn exit(&self) -> Exit {
+        if self.results.iter().any(Step::is_cut) {
+            Exit::REFUSED
+        } else if self.is_negative() {
+            Exit::NEGATIVE
+        } else {
+            Exit::DONE
+        }
     }
 }
 
@@ -224,6 +253,16 @@ fn transaction_fields(succeeded: bool, results: &[Step]) -> Json {
 }
 
 impl Step {
+    fn is_cut(&self) -> bool {
+        match self {
+            Self::Get { .. } | Self::Set | Self::Touched | Self::Incremented(_) => false,
+            Self::Unread { .. } => true,
+            Self::Deleted { more, .. } | Self::Counted { more, .. } => *more,
+            Self::Scanned { is_cut, .. } => *is_cut,
+            Self::Nested { results, .. } => results.iter().any(Self::is_cut),
+        }
+    }
+
     fn text(&self, is_terminal: bool) -> Vec<u8> {
         let line = |text: String| (text + "\n").into_bytes();
         match self {
@@ -250,7 +289,7 @@ impl Step {
             Self::Touched => json!({"op": "touch", "set": true}),
             Self::Incremented(value) => increment_fields(*value),
             Self::Deleted { deleted, more } => joined([json!({"op": "del", "deleted": deleted}), cut_short(*more)]),
-            Self::Scanned { items, next } => {
+            Self::Scanned { items, next, .. } => {
                 page_fields(items.iter().map(|item| item.json(None)).collect(), next.as_deref())
             }
             Self::Counted { count, more } => joined([json!({"op": "count", "count": count}), cut_short(*more)]),

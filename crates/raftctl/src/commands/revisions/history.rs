@@ -13,7 +13,8 @@ use crate::redis_data;
 use crate::session::Session;
 use crate::spec::{Command, FlagSpec, Parsed, Spec};
 
-const DEFAULT_LIMIT: u64 = 100;
+/// The default `--limit` on a terminal.
+const SCREEN_LIMIT: u64 = 100;
 
 pub(crate) const COMMANDS: &[Spec] = &[Spec {
     name: "history",
@@ -24,7 +25,7 @@ pub(crate) const COMMANDS: &[Spec] = &[Spec {
         PREFIX,
         FROM_KEY,
         TO_KEY,
-        FlagSpec::valued("--limit", "N", "at most N changes (default 100)"),
+        FlagSpec::valued("--limit", "N", "at most N changes (default: all; 100 on a terminal)"),
         FlagSpec::valued("--rev", "R", "start at revision R instead of the latest"),
         FlagSpec::switch("--keys", "print no values"),
     ],
@@ -41,7 +42,7 @@ pub(crate) const COMMANDS: &[Spec] = &[Spec {
 struct ListChanges {
     keys: Keys,
     start: HistoryPlace,
-    limit: u64,
+    limit: Option<u64>,
     keys_only: bool,
 }
 
@@ -52,7 +53,7 @@ impl ListChanges {
         Ok(Box::new(Self {
             keys,
             start: arguments.revision()?.map(Revision).map_or(HistoryPlace::LATEST, HistoryPlace::at),
-            limit: arguments.number("--limit", DEFAULT_LIMIT, 1, u64::MAX)?,
+            limit: arguments.optional_number("--limit", 1, u64::MAX)?,
             keys_only: arguments.has("--keys"),
         }))
     }
@@ -62,13 +63,14 @@ impl Command for ListChanges {
     type Report = Listed;
 
     async fn run(&self, session: &Session, sink: &mut dyn Sink) -> Result<Listed, CommandError> {
+        let limit = self.limit.unwrap_or(if sink.is_screen() { SCREEN_LIMIT } else { u64::MAX });
         let (mut start, mut changes, mut first_revision) = (self.start, 0, None);
         loop {
-            let wanted = History { keys: self.keys.clone(), start, limit: self.limit - changes };
+            let wanted = History { keys: self.keys.clone(), start, limit: limit - changes };
             let (page, revision) = session.client().history(wanted, session.reads()).await?;
             let revision = first_revision.get_or_insert(revision).0;
             // A page without room ends at a change. Any other may end before revisions that have none of these keys.
-            let more = changes == self.limit && page.next.is_some_and(|next| next == start);
+            let more = changes == limit && page.next.is_some_and(|next| next == start);
             changes += page.changes.len() as u64;
             let is_read =
                 page.changes.into_iter().all(|change| sink.send(&Change { change, keys_only: self.keys_only }));

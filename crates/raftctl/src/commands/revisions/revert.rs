@@ -12,7 +12,6 @@ mod steps;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use bytes::Bytes;
 use kv_client::{Client, Keys, PutLease, Revision};
 use raftd_syntax::progress::Progress;
 
@@ -22,7 +21,7 @@ use self::risks::Risk;
 use self::steps::{Action, Scope, Step, Steps};
 use crate::arguments::{Arguments, duration, time_to_live};
 use crate::commands::copies::batches::{Done, MAX_BYTES, MAX_OPS};
-use crate::commands::keys::range::{FROM_KEY, PREFIX, TO_KEY, checked_selection};
+use crate::commands::keys::range::{ALL, FROM_KEY, PREFIX, TO_KEY, selection_to_change};
 use crate::error::{CommandError, FailureKind};
 use crate::output::json::{Json, bytes_field, joined, json, optional_bytes};
 use crate::output::text::{Text, counted, tabbed};
@@ -46,7 +45,7 @@ pub(crate) const COMMANDS: &[Spec] = &[Spec {
         PREFIX,
         FROM_KEY,
         TO_KEY,
-        FlagSpec::switch("--all", "all keys"),
+        ALL,
         FlagSpec::valued("--to", "REV", "as they were at revision REV"),
         FlagSpec::valued("--ago", "TIME", "as they were that long ago (30s, 10m, 2h)"),
         FlagSpec::valued(
@@ -68,14 +67,14 @@ pub(crate) const COMMANDS: &[Spec] = &[Spec {
     ],
     notes: "It sets the keys that were changed or deleted since, and deletes those that are new.\n\
             It shows its first steps, and asks on a terminal. A key that changes after that is\n\
-            left alone. So is one that was to expire, if its TTL or lease has ended since.\n\
-            The exit code is 1 in both cases. Up to 10,000 keys and 1 MiB are one revision.\n\
+            left alone. So is a lock, and a key whose TTL or lease has ended since.\n\
+            The exit code is 1 if it leaves a key alone. Up to 10,000 keys and 1 MiB are one revision.\n\
             To undo the change of revision 13, revert to 12; `history` shows the revisions.\n\
-            Locks are left alone. If it is interrupted, repeat it: it continues where it stopped.\n\n\
+            If it is interrupted, repeat it: it continues where it stopped.\n\n\
             With --from-backup it deletes nothing. It names each key that it leaves alone: `keep` if\n\
-            it differs now, `skip` if it has expired. The exit code is 0 then. A Redis key is named\n\
-            redis/DB/KEY. For a queue with new jobs, give --merge the end from which workers pop.\n\
-            `hold` marks a queue whose old jobs are still missing, and makes the exit code 1.\n\
+            it differs now, `skip` if it has expired, `hold` for a queue whose old jobs are still\n\
+            missing. A Redis key is named redis/DB/KEY. For a queue with new jobs, give --merge\n\
+            the end from which workers pop.\n\
             To undo one mistake exactly, take FILE from `raftd archive extract --removed-by INDEX`.",
     examples: &[
         "revert config/color --to 12",
@@ -106,16 +105,8 @@ enum Moment {
 
 impl Revert {
     fn parse(arguments: &Arguments) -> Parsed {
-        let has_range = [PREFIX, FROM_KEY, TO_KEY].iter().any(|flag| arguments.has(flag.name));
-        let keys = match (checked_selection(arguments)?, arguments.has("--all")) {
-            // As in `--prefix "$APP"` with APP unset.
-            (Some(Keys::Prefix(prefix)), false) if prefix.is_empty() => {
-                return Err("an empty prefix matches every key; `revert --all` reverts them".to_owned());
-            }
-            (Some(keys), false) => keys,
-            (None, true) if arguments.words.is_empty() && !has_range => Keys::Prefix(Bytes::new()),
-            (_, _) => return Err("expected revert KEY | --prefix P | --from-key KEY [--to-key END] | --all".to_owned()),
-        };
+        let keys = selection_to_change(arguments)?;
+        let keys = keys.ok_or("expected revert KEY | --prefix P | --from-key KEY [--to-key END] | --all")?;
         arguments.at_most_one_of(&["--to", "--ago"])?;
         if let Some(file) = arguments.value("--from-backup") {
             return Ok(Box::new(FromBackup::parse(keys, file, arguments)?));
@@ -403,7 +394,7 @@ impl Report for Reverted {
     }
 
     fn is_negative(&self) -> bool {
-        !self.done.unmet.is_empty() || self.left.expired > 0
+        !self.done.unmet.is_empty() || self.left.expired > 0 || self.left.locks > 0
     }
 }
 
@@ -419,8 +410,6 @@ mod tests {
         assert_usage("revert k --to 1 --from-backup f", "not both");
         assert_usage("revert k --from-backup f --merge up", "left or right");
         assert_usage("revert k --ago 10", "invalid --ago 10");
-        assert_usage("revert --prefix '' --to 1", "`revert --all`");
-        assert_usage("revert --from-key '' --to 1", "`revert --all`");
         for line in ["revert --to 1", "revert k --all --to 1", "revert --all --to-key a --to 1"] {
             assert_usage(line, "expected revert KEY");
         }

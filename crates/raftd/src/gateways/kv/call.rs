@@ -78,9 +78,7 @@ impl Call {
             Method::DELETE if query.switch("prefix")? => {
                 // A variable that a script has not set must not empty the store.
                 if key.is_empty() {
-                    return Err(Failure::usage(
-                        "the prefix is empty; to delete all keys, use: raftctl del --prefix ''",
-                    ));
+                    return Err(Failure::usage("the prefix is empty; to delete all keys, use: raftctl del --all"));
                 }
                 Self::DeletePrefix { prefix: key }
             }

@@ -29,7 +29,7 @@ impl OwnRole {
             for prefix in list.split(|byte| *byte == b',') {
                 // A stray comma or an unset variable must not grant every key.
                 if prefix.is_empty() {
-                    return Err(format!("{flag} has an empty prefix; to allow all keys, use `role grant`"));
+                    return Err(format!("{flag} has an empty prefix; to allow all keys, use `role grant` with --all"));
                 }
                 let keys = Keys::Prefix(Bytes::copy_from_slice(prefix));
                 changes.push(Change::GrantPermission { role: name.to_owned(), permission, keys });

@@ -3,6 +3,7 @@
 use etcd_api::{Code, Status};
 
 use super::tally::{Phase, Tally};
+use crate::commands::copies::preflight::Obstacle;
 use crate::error::{CommandError, FailureKind};
 
 #[derive(Debug, thiserror::Error)]
@@ -11,6 +12,8 @@ pub(super) enum ImportError {
     Usage(String),
     #[error("the cluster has keys where etcd's would go; pass --replace to delete them first, or --merge to keep them")]
     NotEmpty,
+    #[error("{0}")]
+    Obstacle(#[from] Obstacle),
     #[error("etcd: {0}")]
     Etcd(Status),
     #[error(
@@ -33,6 +36,7 @@ impl ImportError {
         let mut failed = match &self {
             Self::Usage(_) => of_kind(FailureKind::Usage),
             Self::NotEmpty | Self::Differs(_) => of_kind(FailureKind::Conflict),
+            Self::Obstacle(obstacle) => obstacle.clone().into(),
             Self::Etcd(status) if is_denial(status) => CommandError { is_denied: true, ..of_kind(FailureKind::Usage) },
             Self::Etcd(Status { code: Code::Unavailable, .. }) => of_kind(FailureKind::Unavailable),
             Self::Etcd(_) => of_kind(FailureKind::Server),
@@ -44,6 +48,7 @@ impl ImportError {
         let next = tally.imported.etcd_revision + 1;
         let advice = match (&self, tally.phase) {
             (Self::Compacted | Self::Differs(_), _) => String::new(),
+            (Self::TooLarge { .. }, Phase::Checking) => "; shrink or delete it in etcd".to_owned(),
             // Resuming would meet the same key again.
             (Self::TooLarge { .. }, _) => "; shrink or delete it in etcd, and repeat with --replace".to_owned(),
             (_, Phase::Following | Phase::CatchingUp | Phase::Comparing) => {
@@ -51,7 +56,7 @@ impl ImportError {
                 format!("; resume with --from {next}")
             }
             _ if tally.has_written => "; the copy is incomplete, repeat it with --replace".to_owned(),
-            (_, Phase::Connecting | Phase::Copying) => String::new(),
+            (_, Phase::Connecting | Phase::Checking | Phase::Copying) => String::new(),
         };
         failed.message = format!("{self}{advice}");
         failed.maybe_applied = tally.has_written;

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use bytes::Bytes;
 
 use crate::arguments::Arguments;
+use crate::commands::copies::preflight;
 use crate::words::printable;
 
 /// What to import, and how to reach it.
@@ -39,7 +40,7 @@ impl Plan {
             return Err("expected import etcd ENDPOINT, import redis SOURCE, or import file FILE".to_owned());
         }
         if arguments.has("--dry-run") {
-            return Err("--dry-run applies only to `import file`".to_owned());
+            return Err("--dry-run applies only to `import file` and `import redis`".to_owned());
         }
         let needs = [
             ("--etcd-password-file", "--etcd-user"),
@@ -60,13 +61,13 @@ impl Plan {
             endpoints: endpoints
                 .map(|text| endpoint(text, arguments.has("--etcd-cacert")))
                 .collect::<Result<_, _>>()?,
-            prefix: Bytes::copy_from_slice(arguments.value("--prefix").unwrap_or_default()),
+            prefix: preflight::prefix(arguments)?,
             start: start(arguments)?,
             is_once: arguments.has("--once"),
             user,
-            password_file: file("--etcd-password-file"),
-            ca: file("--etcd-cacert"),
-            identity: file("--etcd-cert").zip(file("--etcd-key")),
+            password_file: file("--etcd-password-file")?,
+            ca: file("--etcd-cacert")?,
+            identity: file("--etcd-cert")?.zip(file("--etcd-key")?),
         })
     }
 }
@@ -76,9 +77,6 @@ fn start(arguments: &Arguments) -> Result<Start, String> {
     if arguments.has("--from") {
         // The first change of an etcd has revision 2.
         Ok(Start::From(arguments.number("--from", 2, 2, i64::MAX.cast_unsigned())?.cast_signed()))
-    } else if arguments.has("--replace") && arguments.value("--prefix") == Some(b"") {
-        // As in `--prefix "$APP"` with APP unset.
-        Err("with an empty --prefix, --replace deletes every key; omit --prefix if you mean that".to_owned())
     } else if arguments.has("--replace") {
         Ok(Start::Replace)
     } else {
@@ -130,7 +128,7 @@ mod tests {
             ("etcd http://a:1 --etcd-cacert ca.pem", "with https"),
             ("etcd a:1 --etcd-cert c --etcd-cacert ca.pem", "--etcd-cert needs --etcd-key"),
             ("etcd a:1 --merge --from 7", "either --merge or --from"),
-            ("etcd a:1 --replace --prefix ''", "deletes every key"),
+            ("etcd a:1 --replace --prefix ''", "matches every key"),
         ] {
             let message = assert_usage(&format!("import {arguments}"), wanted);
             assert!(!message.contains("hunter2"), "{arguments}: {message}");

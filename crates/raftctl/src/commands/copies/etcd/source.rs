@@ -132,6 +132,11 @@ impl<'a> Source<'a> {
         Ok((at.unwrap_or_else(|| revision_of(&response)), response.count))
     }
 
+    /// Whether it is the cluster with this ID, which shows etcd's clients the lower half of that. It must have answered.
+    pub(super) fn is_cluster(&self, id: &str) -> bool {
+        u128::from_str_radix(id, 16).is_ok_and(|id| self.cluster_id == Some(id as u64))
+    }
+
     /// Describes the keys as they are now.
     pub(super) async fn goal(&mut self) -> Result<Goal, ImportError> {
         // Without a prefix every revision has an event, so etcd need not sort its keys.

@@ -16,6 +16,8 @@ pub(crate) struct Imported {
     pub(crate) is_following: bool,
     /// Whether revisions, versions and leases are copied too.
     pub(crate) is_exact: bool,
+    /// The keys that `--replace` has deleted.
+    pub(crate) deleted: u64,
     /// The keys of the copy.
     pub(crate) keys: u64,
     /// Their size, with their values.
@@ -36,6 +38,7 @@ pub(crate) struct Imported {
 pub(super) enum Phase {
     #[default]
     Connecting,
+    Checking,
     Copying,
     Following,
     CatchingUp,
@@ -70,6 +73,7 @@ impl Tally {
         match (&self.outage, self.phase) {
             (Some(reason), _) => format!("retrying etcd: {}", reason.escape_debug()),
             (None, Phase::Connecting) => "connecting ..".to_owned(),
+            (None, Phase::Checking) => "checking ..".to_owned(),
             (None, Phase::Copying) => {
                 format!("copying: {} of {} keys, {size}, {rate}/s", keys + leased, self.total_keys)
             }

@@ -14,6 +14,7 @@ use kv_store::protocol::{Import, ImportedLease, ImportedValue};
 use super::error::ImportError;
 use super::tally::SharedTally;
 use crate::commands::copies::overload::outlast;
+use crate::commands::copies::preflight::{self, Approval};
 use crate::words::printable;
 
 /// A write or a deletion in a revision of etcd.
@@ -68,7 +69,7 @@ impl Change {
 }
 
 pub(super) struct Target<'a> {
-    client: &'a Client,
+    pub(super) client: &'a Client,
     tally: &'a SharedTally,
     is_exact: bool,
 }
@@ -88,8 +89,9 @@ impl<'a> Target<'a> {
         self.is_exact || item.lease == 0
     }
 
-    /// Moves the store above this revision of etcd, if the cluster and the user's rights allow that.
-    pub(super) async fn continue_above(&mut self, revision: i64) -> Result<(), ImportError> {
+    /// Moves the store above this revision of etcd, if the cluster and the user's rights allow that. That discards
+    /// its history.
+    pub(super) async fn continue_above(&mut self, revision: i64, _: &Approval) -> Result<(), ImportError> {
         match outlast(|| self.client.import(above(revision))).await {
             Ok(reached) => {
                 self.tally.change(|tally| (tally.imported.revision, tally.imported.is_exact) = (reached.0, true))
@@ -142,10 +144,13 @@ impl<'a> Target<'a> {
         expected.next().map_or(Ok(()), |item| differs(&item.key, "is missing here"))
     }
 
-    pub(super) async fn delete(&self, keys: Keys) -> Result<(), ImportError> {
+    pub(super) async fn delete(&self, prefix: &Bytes, approval: &Approval) -> Result<(), ImportError> {
         self.tally.change(|tally| tally.has_written = true);
-        let deleted = outlast(|| self.client.delete_keys(keys.clone())).await?;
-        self.tally.change(|tally| tally.imported.revision = deleted.revision.0);
+        let deleted = preflight::delete(self.client, prefix, approval).await?;
+        self.tally.change(|tally| {
+            tally.imported.deleted = deleted.result;
+            tally.imported.revision = deleted.revision.0;
+        });
         Ok(())
     }
 

@@ -1,7 +1,6 @@
 //! A file that is read twice: once to check it, and once to use it. A pipe or a compressed file is copied to a
 //! temporary file for that.
 
-use std::ffi::OsStr;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, BufWriter, IsTerminal, Read, Seek, Write};
 use std::os::unix::ffi::OsStrExt;
@@ -10,6 +9,7 @@ use std::path::PathBuf;
 use flate2::read::MultiGzDecoder;
 use kv_client::file_kinds;
 
+use crate::arguments;
 use crate::error::CommandError;
 use crate::words::printable;
 
@@ -21,8 +21,8 @@ pub(crate) enum Source {
 }
 
 impl Source {
-    pub(crate) fn file(name: &[u8]) -> Self {
-        Self::File(OsStr::from_bytes(name).into())
+    pub(crate) fn file(name: &[u8]) -> Result<Self, String> {
+        arguments::path(name).map(Self::File)
     }
 
     /// An error about its contents.

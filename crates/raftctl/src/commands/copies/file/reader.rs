@@ -3,12 +3,14 @@
 //! A file is a sequence of flat JSON objects, which may stand in an array. Line breaks mean nothing, so JSON lines, the output of
 //! `jq .` and an export of Consul are all read in the same way, with any line ends. In an answer of
 //! `etcdctl get -w json`, what surrounds the array is skipped.
+//!
+//! All objects of a file must have the same [`Format`].
 
 use std::io::BufRead;
 
 use kv_store::ops::MAX_PUT_BYTES;
 
-use super::record::{Place, Record};
+use super::record::{Format, IF_DECODED, Place, Record, is_text};
 
 /// The longest object: the largest key and value, with six characters for each byte.
 const MAX_OBJECT_BYTES: usize = 13 * MAX_PUT_BYTES;
@@ -25,6 +27,13 @@ pub(super) struct Reader<R> {
     lines: Lines,
     place: Place,
     object: Vec<u8>,
+    /// That of the first record.
+    format: Option<Format>,
+    /// Whether there was anything but blanks.
+    has_content: bool,
+    /// How many keys of etcd were text once they were decoded, and how many were not.
+    text_keys: u64,
+    binary_keys: u64,
 }
 
 /// Counts lines that end in LF, CR LF or CR.
@@ -47,7 +56,16 @@ pub(super) const fn is_filler(byte: u8) -> bool {
 
 impl<R: BufRead> Reader<R> {
     pub(super) const fn new(input: R) -> Self {
-        Self { input, lines: Lines { current: 1, is_after_cr: false }, place: Place::Alone, object: Vec::new() }
+        Self {
+            input,
+            lines: Lines { current: 1, is_after_cr: false },
+            place: Place::Alone,
+            object: Vec::new(),
+            format: None,
+            has_content: false,
+            text_keys: 0,
+            binary_keys: 0,
+        }
     }
 
     /// The next record; `None` after the last. An error names the line on which the record begins.
@@ -57,15 +75,47 @@ impl<R: BufRead> Reader<R> {
             let line = self.lines.current;
             let at_line = |reason| format!("line {line}: {reason}");
             if !found.map_err(at_line)? {
-                return Ok(None);
+                return self.check_whole().map(|()| None);
             }
 
             self.read_object().map_err(at_line)?;
             match Record::parse(&self.object, self.place) {
                 Err(_) if self.has_read_etcds_header() => self.skip_envelope().map_err(at_line)?,
-                record => return record.map(Some).map_err(at_line),
+                record => return record.and_then(|record| self.check_format(record)).map(Some).map_err(at_line),
             }
         }
+    }
+
+    fn check_format(&mut self, record: Record) -> Result<Record, String> {
+        let first = *self.format.get_or_insert(record.format);
+        if record.format != first {
+            let [this, earlier] = [record.format, first].map(Format::program);
+            return Err(format!(
+                "this object is as {this} writes them, and the earlier ones as {earlier} does; use one file for each"
+            ));
+        }
+
+        if record.format == Format::Etcd {
+            let count = if is_text(&record.key) { &mut self.text_keys } else { &mut self.binary_keys };
+            *count += 1;
+        }
+        Ok(record)
+    }
+
+    fn check_whole(&self) -> Result<(), String> {
+        if !self.has_content {
+            return Err(
+                "it is empty; the command that wrote it has found no keys, has failed, or was killed".to_owned()
+            );
+        }
+        // Plain text such as `app/port` is valid base64 too, but what comes of it is hardly ever text.
+        if self.binary_keys > self.text_keys {
+            return Err(format!(
+                "the fields are those of etcd, but most keys are no text when they are read as base64; {IF_DECODED}, and if \
+                 they are binary, use `import etcd`, or name them key_b64 and value_b64"
+            ));
+        }
+        Ok(())
     }
 
     /// Returns whether there is another object.
@@ -74,6 +124,7 @@ impl<R: BufRead> Reader<R> {
             let Some(byte) = self.peek()? else {
                 return if self.place == Place::Alone { Ok(false) } else { Err(INCOMPLETE_LIST.to_owned()) };
             };
+            self.has_content |= !is_filler(byte);
             if byte == b'{' {
                 return Ok(true);
             }
@@ -160,7 +211,8 @@ mod tests {
 
     fn read(input: impl Read, chunk_bytes: usize) -> Result<Vec<Record>, String> {
         let mut reader = Reader::new(BufReader::with_capacity(chunk_bytes, input));
-        std::iter::from_fn(|| reader.next().transpose()).collect()
+        let records = std::iter::from_fn(|| reader.next().transpose());
+        records.map(|record| Ok(Record { format: Format::Export, ..record? })).collect()
     }
 
     fn text_or_bytes() -> impl Strategy<Value = Vec<u8>> {
@@ -175,7 +227,7 @@ mod tests {
 
         #[test]
         fn what_is_written_is_read_in_any_chunks(
-            fields in prop::collection::vec((text_or_bytes(), text_or_bytes(), prop::option::of(0..9_u64)), 0..5),
+            fields in prop::collection::vec((text_or_bytes(), text_or_bytes(), prop::option::of(0..9_u64)), 1..5),
             chunk_bytes in 1..40_usize,
         ) {
             let records: Vec<_> = fields.into_iter().map(|(key, value, ttl)| Record::new(key.into(), value.into(), ttl)).collect();
@@ -225,6 +277,31 @@ mod tests {
             let message = read(file.as_bytes(), 7).unwrap_err();
             assert!(message.contains(wanted), "{file}: {message}");
         }
+    }
+
+    #[test]
+    fn a_file_has_one_format_and_text_is_not_decoded_again() {
+        let of_etcd = |key: &str, value: &str| {
+            format!(r#"{{"key":"{key}","create_revision":2,"mod_revision":2,"version":1,"value":"{value}"}}"#)
+        };
+        let encoded = of_etcd("YWJj", "MQ==");
+        let looks_encoded = of_etcd("app/port", "8080");
+
+        for (file, wanted) in [
+            (looks_encoded.clone() + &of_etcd("app/name.full", "shop"), r#""key" is not valid base64"#),
+            (of_etcd("YWJj", "corner shop"), r#""value" is not valid base64"#),
+            (looks_encoded.clone(), "most keys are no text"),
+            (format!(r#"{{"header":{{"cluster_id":1}},"kvs":[{looks_encoded}]}}"#), "most keys are no text"),
+            (encoded.clone() + r#"{"key":"a","value":"1"}"#, "the earlier ones as etcd does"),
+            (r#"{"key":"a","flags":0,"value":""}"#.to_owned() + &encoded, "the earlier ones as Consul does"),
+            ("\n".to_owned(), "it is empty"),
+        ] {
+            let message = read(file.as_bytes(), 7).unwrap_err();
+            assert!(message.contains(wanted), "{file}: {message}");
+        }
+
+        assert_eq!(read((encoded + &of_etcd("/w==", "")).as_bytes(), 7).unwrap().len(), 2);
+        assert_eq!(read(&b"[]"[..], 7), Ok(Vec::new()));
     }
 
     #[test]

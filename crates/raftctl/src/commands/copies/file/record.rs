@@ -23,6 +23,7 @@ pub(crate) struct Record {
     pub(crate) value: Bytes,
     /// The time until it expires, if it does.
     pub(crate) ttl_ms: Option<u64>,
+    pub(super) format: Format,
     /// Whether Consul had a number beside the value, which has no place here.
     pub(super) has_flags: bool,
     pub(super) lease: Lease,
@@ -31,6 +32,28 @@ pub(crate) struct Record {
     /// Its partition and its namespace in Consul, unless they are the default.
     pub(super) tenant: [Option<String>; 2],
 }
+
+/// Whose fields an object has. That decides what is in base64. The contents never do, since text may happen to be valid base64.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Format {
+    Export,
+    Consul,
+    Etcd,
+}
+
+impl Format {
+    pub(super) const fn program(self) -> &'static str {
+        match self {
+            Self::Export => "`raftctl export`",
+            Self::Consul => "Consul",
+            Self::Etcd => "etcd",
+        }
+    }
+}
+
+/// What to do with objects that have the fields of etcd, after a filter has decoded them.
+pub(super) const IF_DECODED: &str =
+    "if keys and values are plain text, keep only these fields, as `jq -c '{key, value}'` does";
 
 /// The lease or session to which a key belonged. A record does not say when that ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -102,7 +125,6 @@ impl Fields {
         let has_revisions = self.create_revision.is_some() && self.mod_revision.is_some() && self.version.is_some();
         let is_of_another = self.flags.is_some() || self.value_b64.is_some() || self.ttl_ms.is_some();
         let Some(key) = self.key.as_ref().filter(|_| has_revisions && !is_of_another) else { return Ok(false) };
-        let Ok(key) = BASE64_STANDARD.decode(key) else { return Ok(false) };
 
         let object: Map<String, Value> = serde_json::from_str(json).map_err(explained)?;
         let place = |name| object.keys().position(|field| field == name);
@@ -112,7 +134,7 @@ impl Fields {
         }
 
         let are_fields_sorted = object.keys().is_sorted();
-        let hides_text = str::from_utf8(&key).is_ok_and(|text| !text.contains(char::is_control));
+        let hides_text = BASE64_STANDARD.decode(key).is_ok_and(|key| is_text(&key));
         if are_fields_sorted && hides_text {
             return Err(
                 "the fields are sorted, so it is unclear whether key and value are in base64, as etcd writes them; \
@@ -129,11 +151,12 @@ impl Fields {
 
     fn record_of_etcd(self) -> Result<Record, String> {
         let lease = if self.has_lease() { Lease::OfEtcd } else { Lease::None };
-        let key = decoded("key", &self.key.ok_or("\"key\" is missing")?)?;
+        let undecodable = |reason| format!("{reason}, although the fields are those of etcd; {IF_DECODED}");
+        let key = decoded("key", &self.key.ok_or("\"key\" is missing")?).map_err(undecodable)?;
         let value = self.value.flatten();
         let lacks_value = value.is_none();
-        let value = decoded("value", &value.unwrap_or_default())?;
-        Ok(Record { lease, lacks_value, ..Record::new(key, value, None) })
+        let value = decoded("value", &value.unwrap_or_default()).map_err(undecodable)?;
+        Ok(Record { format: Format::Etcd, lease, lacks_value, ..Record::new(key, value, None) })
     }
 
     fn record(self, place: Place) -> Result<Record, String> {
@@ -154,6 +177,7 @@ impl Fields {
         };
         let key = either("key", key, key_b64)?;
         Ok(Record {
+            format: if flags.is_some() { Format::Consul } else { Format::Export },
             has_flags: flags.is_some_and(|flags| flags != 0),
             lease,
             tenant,
@@ -162,13 +186,26 @@ impl Fields {
     }
 }
 
+pub(super) fn is_text(bytes: &[u8]) -> bool {
+    str::from_utf8(bytes).is_ok_and(|text| !text.contains(char::is_control))
+}
+
 fn present<'de, D: Deserializer<'de>>(field: D) -> Result<Option<Option<String>>, D::Error> {
     Option::deserialize(field).map(Some)
 }
 
 impl Record {
     pub(crate) const fn new(key: Bytes, value: Bytes, ttl_ms: Option<u64>) -> Self {
-        Self { key, value, ttl_ms, has_flags: false, lease: Lease::None, lacks_value: false, tenant: [None, None] }
+        Self {
+            key,
+            value,
+            ttl_ms,
+            format: Format::Export,
+            has_flags: false,
+            lease: Lease::None,
+            lacks_value: false,
+            tenant: [None, None],
+        }
     }
 
     /// Adds its line.

@@ -40,7 +40,7 @@ impl Batch {
 /// What to read of the selected database.
 pub(super) enum Selection {
     Everything,
-    /// The heads of all keys, and the pages of all but strings.
+    /// The heads of all keys, and the pages of all but strings. One string of each group shows that the user may read those.
     Collections,
     Groups(Vec<Arc<[Head]>>),
 }
@@ -85,7 +85,8 @@ impl Reader<'_, '_> {
 
     async fn read_group(&mut self, group: Arc<[Head]>) -> Result<(), CopyError> {
         let mut unfinished = Vec::from_iter(group.iter().map(Pages::new).enumerate());
-        unfinished.retain(|(_, key)| self.reads_strings || key.head.kind != Kind::String);
+        let sample = group.iter().position(|head| head.kind == Kind::String);
+        unfinished.retain(|(index, key)| self.reads_strings || key.head.kind != Kind::String || sample == Some(*index));
         let mut begins_group = true;
         while begins_group || !unfinished.is_empty() {
             // The room is taken first, so that at most two batches are in memory.

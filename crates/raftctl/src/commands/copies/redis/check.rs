@@ -1,6 +1,7 @@
 //! The pass over the source's keys before anything is written.
 
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 
 use super::batch::{Batches, Selection, read_ahead};
 use super::source::{Source, too_large};
@@ -28,6 +29,12 @@ pub(super) struct Inventory {
 }
 
 impl Inventory {
+    /// The least and the most that the keys may take. The estimate is within a tenth of what the cluster counts.
+    pub(super) const fn needed_bytes(&self) -> RangeInclusive<u64> {
+        let margin_bytes = self.stored_bytes / 10;
+        self.stored_bytes - margin_bytes..=self.stored_bytes + margin_bytes
+    }
+
     pub(super) async fn add_database(&mut self, source: &mut Source<'_>, tally: &SharedTally) -> Result<(), CopyError> {
         let Self { keys, stored_bytes, unfit } = self;
         let adding = |mut batches: Batches| async move {
@@ -38,7 +45,8 @@ impl Inventory {
                     *stored_bytes += batch.group.iter().map(head_bytes).sum::<u64>();
                     tally.change(|tally| tally.keys = *keys);
                 }
-                for read in &batch.reads {
+                // The size of a string is in its head.
+                for read in batch.reads.iter().filter(|read| !matches!(read.piece, Piece::Value(_))) {
                     let sizes_bytes = read.piece.sizes_bytes();
                     *stored_bytes += sizes_bytes.iter().sum::<u64>() + overhead_bytes(&read.piece);
                     if let Some(finding) = sizes_bytes.into_iter().find_map(too_large) {

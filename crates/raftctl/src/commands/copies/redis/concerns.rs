@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 
+use crate::commands::copies::preflight::Forecast;
 use crate::output::text::counted;
 use crate::output::units;
 use crate::redis_client::endpoint::Endpoint;
@@ -26,6 +27,11 @@ pub(crate) struct Concern {
 impl Concern {
     pub(super) fn new(kind: &'static str, text: impl ToString) -> Self {
         Self { kind, text: text.to_string() }
+    }
+
+    /// Whether the copy may lack keys or writes, although it equals what was read.
+    pub(super) fn leaves_doubt(&self) -> bool {
+        matches!(self.kind, "replica" | "databases")
     }
 }
 
@@ -80,20 +86,20 @@ fn in_info(info: &Info, served: &BTreeSet<Bytes>) -> Vec<Concern> {
         );
         concerns.push(Concern::new("eviction", text));
     }
-    // It is no obstacle, because the primary may be lost and the replica all that is left.
-    if info.is_cut_off() {
-        let text = "the source is a replica without a link to its primary, so it may lack writes";
-        concerns.push(Concern::new("replica", text));
-    }
     concerns
 }
 
-pub(super) fn of_size(needed_bytes: u64, room_bytes: u64) -> Option<Concern> {
-    let [needed, room] = [needed_bytes, room_bytes].map(units::size);
-    let text = format!(
-        "the data needs about {needed}, and the cluster's quota leaves {room}; raise --memory or --redis-quota"
-    );
-    (needed_bytes > room_bytes).then(|| Concern::new("quota", text))
+/// By itself it is no obstacle, because the primary may be lost and the replica all that is left.
+pub(super) fn of_replica(info: &Info) -> Option<Concern> {
+    let text = "the source is a replica without a link to its primary, so it may lack writes";
+    info.is_cut_off().then(|| Concern::new("replica", text))
+}
+
+/// For data that may or may not fit.
+pub(super) fn of_size(forecast: &Forecast) -> Option<Concern> {
+    let [needed, room] = [*forecast.needed_bytes.end(), forecast.room_bytes].map(units::size);
+    let text = format!("the data needs up to {needed}, and the quota leaves {room}; raise {}", forecast.quota_setting);
+    (*forecast.needed_bytes.end() > forecast.room_bytes).then(|| Concern::new("quota", text))
 }
 
 pub(super) fn of_target(info: &Info) -> Option<Concern> {

@@ -2,17 +2,24 @@
 
 use std::collections::BTreeMap;
 
+use bytes::Bytes;
+use kv_client::{Client, Consistency, Get, Keys, Op};
+use kv_store::protocol::{AnnexCursor, AnnexListing};
+
 use super::check::{self, Inventory};
 use super::concerns::{self, Concern};
 use super::plan::{Direction, Plan};
 use super::report::{Copied, Outcome};
 use super::source::Source;
 use super::{DATABASES, compare, copy};
+use crate::commands::copies::preflight::{self, Approval, Forecast, Obstacle};
+use crate::error::CommandError;
 use crate::flags::security::warn;
 use crate::redis_client::endpoint::Endpoint;
 use crate::redis_client::error::{CopyError, Findings};
 use crate::redis_client::info::Info;
 use crate::redis_client::tally::{Phase, SharedTally};
+use crate::redis_data::NAMESPACE;
 
 /// A difference of the clocks that moves deadlines noticeably.
 const MAX_SKEW_MS: u64 = 2_000;
@@ -61,8 +68,25 @@ impl Scope {
     }
 }
 
+impl From<Obstacle> for CopyError {
+    fn from(obstacle: Obstacle) -> Self {
+        let CommandError { kind, message, .. } = obstacle.into();
+        Self::Obstacle(kind, message)
+    }
+}
+
+/// What the steps before the first write have found.
+struct Checked {
+    inventory: Inventory,
+    forecast: Forecast,
+    concerns: Vec<Concern>,
+}
+
 pub(super) struct Job<'a> {
     plan: &'a Plan,
+    /// The cluster once more, for what Redis' protocol cannot ask.
+    client: &'a Client,
+    is_same_cluster: bool,
     source: Source<'a>,
     target: Endpoint<'a>,
     tally: &'a SharedTally,
@@ -76,6 +100,7 @@ pub(super) struct Job<'a> {
 impl<'a> Job<'a> {
     pub(super) async fn prepare(
         plan: &'a Plan,
+        client: &'a Client,
         mut source: Endpoint<'a>,
         mut target: Endpoint<'a>,
         tally: &'a SharedTally,
@@ -85,9 +110,8 @@ impl<'a> Job<'a> {
         source_info.check_server(source.side(), (6, 2))?;
         target_info.check_server(target.side(), (7, 0))?;
         // A failover between two readings changes the ID, so the source is read on both sides of the target.
-        if target_info.is_same_server(&source_info) || target_info.is_same_server(&source.info().await?) {
-            return Err(CopyError::Usage(format!("{} is the cluster itself", plan.direction.url_name())));
-        }
+        let is_same_cluster =
+            target_info.is_same_server(&source_info) || target_info.is_same_server(&source.info().await?);
         let scope = Scope::of(plan, &source_info)?;
         if let Scope::One { from, .. } = scope {
             // A database that cannot be selected must not pass for an empty one.
@@ -95,39 +119,56 @@ impl<'a> Job<'a> {
         }
         let routes = scope.routes(&source_info);
         let source = Source::new(source, &source_info);
-        Ok(Self { plan, source, target, tally, source_info, target_info, scope, routes })
+        Ok(Self { plan, client, is_same_cluster, source, target, tally, source_info, target_info, scope, routes })
     }
 
     pub(super) async fn dry_run(mut self) -> Result<Outcome, CopyError> {
         let mut obstacles = self.obstacles();
-        let inventory = self.take_inventory(Findings::naming_many()).await?;
-        let concerns = self.concerns(&inventory).await?;
+        let Checked { inventory, forecast, concerns } = self.check(Findings::naming_many()).await?;
         let Inventory { keys, stored_bytes, unfit } = inventory;
         obstacles.extend((!unfit.is_empty()).then_some(CopyError::Unfit(unfit)));
+
+        // A lack of room is among the concerns already.
+        let shared = forecast.obstacles().into_iter().filter(|obstacle| !matches!(obstacle, Obstacle::NoRoom { .. }));
+        obstacles.extend(shared.map(CopyError::from));
+
         let obstacles = obstacles.iter().map(|error| Concern::new("obstacle", error));
-        Ok(Outcome::Checked { keys, stored_bytes, concerns: obstacles.chain(concerns).collect() })
+        let deleted = self.replaced().values().sum();
+        Ok(Outcome::Checked { keys, stored_bytes, deleted, concerns: obstacles.chain(concerns).collect() })
     }
 
     pub(super) async fn run(mut self) -> Result<Outcome, CopyError> {
         if let Some(obstacle) = self.obstacles().into_iter().next() {
             return Err(obstacle);
         }
-        let mut concerns = match self.plan.direction {
-            Direction::Import => self.check_import().await?,
-            Direction::Export => self.check_export().await?,
-        };
+        let Checked { inventory, forecast, mut concerns } = self.check(Findings::default()).await?;
+        if !inventory.unfit.is_empty() {
+            return Err(CopyError::Unfit(inventory.unfit));
+        }
+        let approval = forecast.approve()?;
+
         concerns.extend(self.left_alone().into_iter().map(|database| {
             Concern::new("untouched", format!("database {database} has keys only in {}; they stay", self.target.side()))
         }));
         warn(concerns.iter().map(|concern| &concern.text));
+
+        let deleted = if self.plan.replaces { self.delete(&approval).await? } else { 0 };
         self.copy().await?;
         self.compare().await?;
+
+        // A replica may have lost its primary meanwhile.
+        if !forecast.is_source_cut_off {
+            let concern = concerns::of_replica(&self.source.server.info().await?);
+            warn(concern.iter().map(|concern| &concern.text));
+            concerns.extend(concern);
+        }
 
         let keys = self.filled_now().await?;
         let tally = self.tally.read();
         let direction = self.plan.direction;
         Ok(Outcome::Copied(Copied {
             direction,
+            deleted,
             keys,
             size_bytes: tally.size_bytes,
             reconnects: tally.reconnects,
@@ -140,6 +181,11 @@ impl<'a> Job<'a> {
         let mut filled = target.databases();
         filled.retain(|database, _| self.routes.values().any(|into| into == database));
         filled
+    }
+
+    /// The databases that `--replace` empties, with the number of their keys at the start.
+    fn replaced(&self) -> BTreeMap<u32, u64> {
+        if self.plan.replaces { self.filled_in(&self.target_info) } else { BTreeMap::new() }
     }
 
     async fn filled_now(&mut self) -> Result<BTreeMap<u32, u64>, CopyError> {
@@ -159,7 +205,7 @@ impl<'a> Job<'a> {
         self.tally.begin(phase, self.routes.keys().filter_map(|database| sizes.get(database)).sum());
     }
 
-    /// What prevents the copy, as far as that shows without reading keys.
+    /// What prevents a copy of Redis keys in particular, as far as that shows without reading them.
     fn obstacles(&self) -> Vec<CopyError> {
         let mut reasons = Vec::new();
         for (from, into) in &self.routes {
@@ -179,10 +225,9 @@ impl<'a> Job<'a> {
         if self.target_info.is_replica() {
             reasons.push("the target is a replica; name its primary".to_owned());
         }
-        if self.plan.replaces && self.routes.is_empty() {
-            reasons.push(format!("{} has no keys to copy, so --replace would only delete", self.source.server.side()));
-        }
-        let would_mix = !self.plan.replaces && !self.filled_in(&self.target_info).is_empty();
+        let has_keys = !self.filled_in(&self.target_info).is_empty();
+        // It must not advise --replace to somebody who has named the wrong server.
+        let would_mix = has_keys && !self.plan.replaces && !self.is_same_cluster;
         reasons
             .into_iter()
             .map(CopyError::Usage)
@@ -200,27 +245,72 @@ impl<'a> Job<'a> {
         Ok(inventory)
     }
 
-    async fn check_import(&mut self) -> Result<Vec<Concern>, CopyError> {
-        let inventory = self.take_inventory(Findings::default()).await?;
-        if !inventory.unfit.is_empty() {
-            return Err(CopyError::Unfit(inventory.unfit));
-        }
-        self.concerns(&inventory).await
+    /// Takes every step before the first write.
+    async fn check(&mut self, unfit: Findings) -> Result<Checked, CopyError> {
+        let is_import = self.plan.direction == Direction::Import;
+        let deletes = !self.replaced().is_empty();
+        let mut concerns = if is_import { self.check_import(deletes).await? } else { self.check_export().await? };
+
+        // A Redis can hold every key of the cluster, so an export needs their sizes only to protect the keys of a limited target.
+        let quota_bytes = self.target_info.number("maxmemory").filter(|bytes| *bytes > 0);
+        let needs_inventory = is_import || (deletes && quota_bytes.is_some());
+        let inventory = if needs_inventory && !self.is_same_cluster {
+            self.take_inventory(unfit).await?
+        } else {
+            let sizes = self.source_info.databases();
+            Inventory { keys: self.routes.keys().filter_map(|from| sizes.get(from)).sum(), stored_bytes: 0, unfit }
+        };
+
+        let forecast = Forecast {
+            is_same_cluster: self.is_same_cluster,
+            is_source_cut_off: self.source_info.is_cut_off(),
+            keys: inventory.keys,
+            needed_bytes: inventory.needed_bytes(),
+            room_bytes: quota_bytes.unwrap_or(u64::MAX).saturating_sub(self.staying_bytes().await?),
+            quota_setting: if is_import { "--memory or --redis-quota" } else { "the target's maxmemory" },
+            replaces: self.plan.replaces,
+            deletes,
+        };
+        concerns.extend(concerns::of_size(&forecast));
+        concerns.extend(self.clock_skew().await?);
+        Ok(Checked { inventory, forecast, concerns })
     }
 
-    async fn concerns(&mut self, inventory: &Inventory) -> Result<Vec<Concern>, CopyError> {
-        let mut all = concerns::of_source(&mut self.source.server, &self.source_info, &mut self.target).await?;
-        if self.source_info.shows_only_first_database() && self.plan.url.database.is_none() {
-            all.push(Concern::new(
-                "unchecked",
-                "the source allows neither INFO nor SELECT, so only database 0 is read",
-            ));
+    /// What the target still holds once `--replace` has done its deletion.
+    async fn staying_bytes(&self) -> Result<u64, CopyError> {
+        let replaced = self.replaced();
+        // A Redis does not say what one database takes, only what it takes without any.
+        if self.plan.direction == Direction::Export || replaced == self.target_info.databases() {
+            return Ok(self.target_info.number("used_memory_startup").unwrap_or(0));
         }
-        let replaces_all = self.filled_in(&self.target_info) == self.target_info.databases();
-        let staying_bytes = self.target_info.number("used_memory").filter(|_| !replaces_all).unwrap_or(0);
-        let room_bytes = self.target_info.number("maxmemory").unwrap_or(u64::MAX).saturating_sub(staying_bytes);
-        all.extend(concerns::of_size(inventory.stored_bytes, room_bytes));
-        all.extend(self.clock_skew().await?);
+
+        let mut staying_bytes = self.target_info.number("used_memory").unwrap_or(0);
+        for database in replaced.into_keys() {
+            let mut next = Some(AnnexCursor::default());
+            while let Some(cursor) = next {
+                let listing = AnnexListing { prefix: name_of(database), cursor };
+                let Some(page) = self.client.redis_keys(listing, Consistency::Linearizable).await? else { break };
+                staying_bytes = staying_bytes.saturating_sub(page.keys.iter().map(|(_, size_bytes)| size_bytes).sum());
+                next = page.next;
+            }
+        }
+        Ok(staying_bytes)
+    }
+
+    async fn check_import(&mut self, deletes: bool) -> Result<Vec<Concern>, CopyError> {
+        // The user may be allowed to empty one database, but not to fill the next, or to compare it.
+        for into in self.routes.values().filter(|_| deletes) {
+            let keys = Keys::Prefix(name_of(*into));
+            preflight::rehearse(self.client, Op::Get(Get::all(keys.clone()))).await?;
+            preflight::rehearse(self.client, Op::Delete(keys)).await?;
+        }
+
+        let mut all = concerns::of_source(&mut self.source.server, &self.source_info, &mut self.target).await?;
+        all.extend(concerns::of_replica(&self.source_info));
+        if self.source_info.shows_only_first_database() && self.plan.url.database.is_none() {
+            let text = "the source allows neither INFO nor SELECT, so only database 0 is read; if it has no other, end the URL in /0";
+            all.push(Concern::new("databases", text));
+        }
         Ok(all)
     }
 
@@ -232,7 +322,7 @@ impl<'a> Job<'a> {
             self.source.server.select(*from).await?;
             check::all_keys_are_visible(&mut self.source.server, self.tally).await?;
         }
-        Ok(concerns::of_target(&self.target_info).into_iter().chain(self.clock_skew().await?).collect())
+        Ok(Vec::from_iter(concerns::of_target(&self.target_info)))
     }
 
     async fn clock_skew(&mut self) -> Result<Option<Concern>, CopyError> {
@@ -241,13 +331,17 @@ impl<'a> Job<'a> {
         Ok((skew_ms > MAX_SKEW_MS).then(|| Concern::new("clocks", text)))
     }
 
+    /// Empties the databases that are copied into, and returns how many keys they had.
+    async fn delete(&mut self, _: &Approval) -> Result<u64, CopyError> {
+        let filled = self.filled_now().await?;
+        for database in filled.keys() {
+            self.target.flush(*database).await?;
+        }
+        Ok(filled.values().sum())
+    }
+
     async fn copy(&mut self) -> Result<(), CopyError> {
         self.begin(Phase::Copying);
-        if self.plan.replaces {
-            for database in self.filled_now().await?.into_keys() {
-                self.target.flush(database).await?;
-            }
-        }
         for (from, into) in &self.routes {
             self.source.server.select(*from).await?;
             self.target.select(*into).await?;
@@ -280,4 +374,9 @@ impl<'a> Job<'a> {
         }
         Ok(())
     }
+}
+
+/// The prefix by which roles and listings name the keys of a database.
+fn name_of(database: u32) -> Bytes {
+    [NAMESPACE, format!("{database}/").as_bytes()].concat().into()
 }

@@ -81,9 +81,9 @@ impl Plan {
             into_database: into_database.map(|database| database as u32),
             replaces: arguments.has("--replace"),
             is_dry_run: arguments.has("--dry-run"),
-            password_file: arguments.path(PASSWORD_FILE.name),
-            ca: arguments.path(CA.name),
-            identity: arguments.path(CERTIFICATE.name).zip(arguments.path(KEY.name)),
+            password_file: arguments.path(PASSWORD_FILE.name)?,
+            ca: arguments.path(CA.name)?,
+            identity: arguments.path(CERTIFICATE.name)?.zip(arguments.path(KEY.name)?),
         };
         plan.check().map(|()| plan)
     }

@@ -10,7 +10,7 @@ use crate::output::json::Json;
 use crate::output::text::Text;
 use crate::output::{Report, Sink, units};
 use crate::session::Session;
-use crate::spec::{Command, Invocation, Mode, Proposal};
+use crate::spec::{Command, Invocation, Proposal};
 
 /// Weighs a deletion, and then proposes it.
 #[derive(Debug)]
@@ -56,10 +56,6 @@ impl Command for ConfirmDelete {
             weighed => weighed?,
         };
         Ok(Weighed { delete: self.0.clone(), exceeded_limit })
-    }
-
-    fn mode(&self) -> Mode {
-        self.0.mode()
     }
 
     fn proposal(Weighed { delete, exceeded_limit }: &Weighed) -> Option<Proposal> {

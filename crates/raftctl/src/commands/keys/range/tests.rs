@@ -52,11 +52,23 @@ fn a_range_is_cut_to_the_prefix() {
 }
 
 #[test]
-fn only_an_empty_prefix_needs_confirmation() {
-    assert_eq!(parse("del --prefix ''").mode(), Mode::Confirm(&EMPTY_PREFIX));
-    for line in ["del --all", "del --prefix p", "del k"] {
-        assert_eq!(parse(line).mode(), Mode::Ordinary, "{line}");
+fn no_command_deletes_overwrites_or_grants_keys_with_an_empty_start() {
+    for form in [
+        "del KEYS",
+        "revert KEYS --ago 1m",
+        "role grant app read KEYS",
+        "txn 'then del KEYS'",
+        "txn 'then else (then del KEYS)'",
+    ] {
+        for keys in [r#"--prefix """#, r#"--from-key """#] {
+            assert_usage(&form.replace("KEYS", keys), "matches every key; write --all");
+        }
+        assert_usage(&form.replace("KEYS", r#"--from-key "" --to-key n"#), "name its first key");
+
+        let all = format!("{:?}", parse(&form.replace("KEYS", "--all")).command);
+        assert!(all.contains(&format!("{:?}", Keys::Prefix(Bytes::new()))), "{all}");
     }
+    assert_same("role revoke app --all", "role revoke app --prefix ''");
 }
 
 #[test]
@@ -65,8 +77,6 @@ fn mistakes_are_explained() {
         assert_usage(&format!("del {keys}"), "expected del KEY | --prefix P");
     }
     assert_usage("del ''", "the key is empty");
-    assert_usage("del --from ''", "matches every key");
-    assert_usage("del --from-key ''", "matches every key");
     assert_usage("del --from a --to ''", "the range is empty");
     assert_usage("scan --from b --to a", "the range is empty");
     assert_usage("scan p --prefix q", "either PREFIX or --prefix");

@@ -7,7 +7,7 @@
 //! keys        = word | "--prefix" word | "--from-key" word [ "--to-key" word ]
 //! relation    = "==" | "!=" | "<" | "<=" | ">" | ">="
 //! operations  = [ operation { ";" operation } [ ";" ] ]
-//! operation   = "get" word | "del" keys | "incr" word [ number ] | "(" transaction ")"
+//! operation   = "get" word | "del" ( keys | "--all" ) | "incr" word [ number ] | "(" transaction ")"
 //!             | "set" word word [ lease | "--keep-lease" ] | "touch" word [ lease | "--no-lease" ]
 //!             | "scan" [ prefix ] { bound | "--limit" number | "--keys" } | "count" [ prefix ] { bound }
 //! prefix      = [ "--prefix" ] word
@@ -26,7 +26,7 @@ use kv_store::protocol::MAX_LARGE_OP_DEPTH;
 
 use super::Transact;
 use crate::arguments::{lease_id, number, time_to_live};
-use crate::commands::keys::range::{DEFAULT_SCAN_LIMIT, keys_within};
+use crate::commands::keys::range::{keys_within, with_named_start};
 use crate::words;
 
 /// The spellings of each flag that selects keys.
@@ -296,10 +296,7 @@ impl Parser {
             let lease = if self.take_keyword("--no-lease") { Some(PutLease::None) } else { self.lease()? };
             Ok(Op::Put(Put { key, value: None, lease: lease.unwrap_or(PutLease::Keep) }))
         } else if self.take_keyword("del") {
-            if self.take_keyword("--prefix") {
-                return Ok(Op::Delete(Keys::Prefix(self.word("a prefix")?)));
-            }
-            self.keys().map(Op::Delete)
+            self.deleted_keys().map(Op::Delete)
         } else if self.take_keyword("incr") {
             let key = self.key()?;
             Ok(Op::Increment { key, by: if self.is_argument(0) { self.number("a 64-bit integer")? } else { 1 } })
@@ -313,6 +310,16 @@ impl Parser {
         } else {
             self.wrong("get, set, touch, del, incr, scan, count or `(`")
         }
+    }
+
+    fn deleted_keys(&mut self) -> Result<Keys, String> {
+        if self.take_keyword("--all") {
+            return Ok(Keys::Prefix(Bytes::new()));
+        }
+
+        let column = self.peek().column;
+        let keys = if self.take_keyword("--prefix") { Keys::Prefix(self.word("a prefix")?) } else { self.keys()? };
+        with_named_start(keys).map_err(|error| format!("column {column}: {error}"))
     }
 
     fn set(&mut self) -> Result<Put, String> {
@@ -346,7 +353,7 @@ impl Parser {
             Bytes::new()
         };
         let (mut from, mut to, mut keys_only) = (None, None, count);
-        let mut limit = if count { 0 } else { DEFAULT_SCAN_LIMIT.into() };
+        let mut limit = if count { 0 } else { u64::MAX };
         loop {
             if FROM_KEY.iter().any(|spelling| self.take_keyword(spelling)) {
                 from = Some(self.word("a key")?);

@@ -216,6 +216,7 @@ impl Report for Reverted {
     }
 
     fn is_negative(&self) -> bool {
-        self.counts.held > 0
+        let Counts { kept, expired, locks, held, .. } = self.counts;
+        kept + expired + locks + held > 0
     }
 }

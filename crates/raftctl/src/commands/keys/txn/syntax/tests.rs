@@ -38,7 +38,7 @@ fn blanks_quotes_and_missing_parts() {
     let scan = |prefix: &str, limit, keys_only| Operation::Scan { prefix: prefix.to_owned().into(), limit, keys_only };
     assert_eq!(
         then("then scan; scan p --keys --limit 3; scan --limit 2"),
-        [scan("", 1_000, false), scan("p", 3, true), scan("", 2, false)]
+        [scan("", u32::MAX, false), scan("p", 3, true), scan("", 2, false)]
     );
     let prefix = |prefix: &str| Operation::DeletePrefix { prefix: prefix.to_owned().into() };
     assert_eq!(
@@ -182,7 +182,7 @@ fn newer_flags_are_still_words_where_the_first_release_took_them_as_such() {
     let text = b"if exists(--prefix) then set k --ttl; scan --to --keys; scan --from; del --from else del --to";
     let transaction = parse(text).unwrap();
     assert_eq!(transaction.comparisons[0].key, "--prefix");
-    let scan = |prefix: &'static str, keys_only| Operation::Scan { prefix: prefix.into(), limit: 1_000, keys_only };
+    let scan = |prefix: &'static str, keys_only| Operation::Scan { prefix: prefix.into(), limit: u32::MAX, keys_only };
     let delete = Operation::Delete { key: "--from".into() };
     assert_eq!(transaction.then, [set("k", "--ttl"), scan("--to", true), scan("--from", false), delete]);
     let then = parse(b"then scan --prefix --keys; scan --from-key").unwrap().then;

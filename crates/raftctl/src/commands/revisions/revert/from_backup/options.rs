@@ -44,7 +44,7 @@ impl Options {
         let into_database = arguments.optional_number("--into-database", 0, (DATABASES - 1).into())?;
         Ok(Self {
             keys,
-            source: if file == b"-" { Source::StandardInput } else { Source::file(file) },
+            source: if file == b"-" { Source::StandardInput } else { Source::file(file)? },
             overwrites: arguments.has("--overwrite"),
             merge_at,
             into_database: into_database.map(|database| database as u8),
