@@ -298,7 +298,7 @@ impl Race {
     fn begin(&mut self, address: SocketAddr) {
         self.tried.retain(|tried| *tried != address);
         self.tried.push(address);
-        self.attempts.spawn(async move { (address, timeout(ATTEMPT_LIMIT, TcpStream::connect(address)).await) });
+        self.attempts.spawn(async move { (address, timeout(ATTEMPT_LIMIT, socket::connect(address)).await) });
         self.is_next_due = false;
     }
 

@@ -5,7 +5,7 @@ use std::net::{Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
 use socket2::{Domain, SockRef, Socket, TcpKeepalive, Type};
-use tokio::net::TcpStream;
+use tokio::net::{TcpSocket, TcpStream};
 
 use crate::platform::limit_unacknowledged;
 use crate::resolver::ask_system;
@@ -23,6 +23,25 @@ pub(crate) fn set_options(stream: &TcpStream) -> io::Result<()> {
     let keepalive = TcpKeepalive::new().with_time(KEEPALIVE_IDLE).with_interval(Duration::from_secs(5)).with_retries(4);
     limit_unacknowledged(stream, UNACKNOWLEDGED_LIMIT)?;
     SockRef::from(stream).set_tcp_keepalive(&keepalive)
+}
+
+/// Connects from a port that the system chooses. That may be the port of a server on this host which is down at the moment, and
+/// the connection must not keep that server from starting.
+pub(crate) async fn connect(address: SocketAddr) -> io::Result<TcpStream> {
+    let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
+    socket.set_reuseaddr(true)?;
+    connect_from(socket, address).await
+}
+
+async fn connect_from(socket: TcpSocket, address: SocketAddr) -> io::Result<TcpStream> {
+    let stream = socket.connect(address).await?;
+
+    // TCP lets a socket connect to itself, if it has got the very port that it dials. So nobody listens there.
+    if stream.local_addr()? == address {
+        SockRef::from(&stream).set_linger(Some(Duration::ZERO))?;
+        return Err(io::ErrorKind::ConnectionRefused.into());
+    }
+    Ok(stream)
 }
 
 /// How long a client may read nothing before the kernel closes the connection. Longer than the limit for writes, so
@@ -80,6 +99,26 @@ mod tests {
             Ok(listener) => assert!(listener.local_addr().unwrap().is_ipv6()),
             Err(error) => assert_ne!(error.kind(), io::ErrorKind::InvalidInput, "{error}"),
         }
+    }
+
+    #[cfg(target_os = "linux")]
+    #[tokio::test]
+    async fn a_socket_that_dials_itself_is_refused_and_frees_its_port() {
+        let socket = TcpSocket::new_v4().unwrap();
+        socket.bind("127.0.0.1:0".parse().unwrap()).unwrap();
+        let address = socket.local_addr().unwrap();
+
+        assert_eq!(connect_from(socket, address).await.unwrap_err().kind(), io::ErrorKind::ConnectionRefused);
+        listen(&address.to_string()).unwrap();
+    }
+
+    #[cfg(target_os = "linux")]
+    #[tokio::test]
+    async fn an_outgoing_connection_shares_its_port_with_a_later_server() {
+        let other = listen("127.0.0.1:0").unwrap();
+        let outgoing = connect(other.local_addr().unwrap()).await.unwrap();
+
+        assert!(SockRef::from(&outgoing).reuse_address().unwrap());
     }
 
     #[tokio::test]
