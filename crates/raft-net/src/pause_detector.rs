@@ -95,6 +95,11 @@ impl Pauses {
         Self { pause_detector, outlasted_ms: AtomicU64::new(0) }
     }
 
+    /// The same for a reader further up, which decides about its own input.
+    pub(crate) fn for_another_reader(&self) -> Self {
+        Self::new(Arc::clone(&self.pause_detector))
+    }
+
     pub(crate) fn time_since_last(&self, now: Instant) -> Option<Duration> {
         let woke_ms = Some(self.pause_detector.beat(now)).filter(|woke_ms| *woke_ms > 0)?;
         Some(now.duration_since(self.pause_detector.start + Duration::from_millis(woke_ms)))

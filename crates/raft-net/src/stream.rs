@@ -1,10 +1,12 @@
 //! The bytes of a connection, whatever carries them: TCP, TLS over it, a Unix socket, memory.
 
+mod layer;
+
 use std::net::{Shutdown, SocketAddr};
 use std::os::fd::AsFd;
 use std::pin::Pin;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 use std::task::{Context, Poll, ready};
 use std::time::{Duration, Instant};
 use std::{fmt, io};
@@ -14,6 +16,7 @@ use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, ReadBuf, ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
 
+use self::layer::{Layer, WeakLayer};
 use crate::pause_detector::{PauseDetector, Pauses};
 use crate::{platform, progress, socket};
 
@@ -78,13 +81,25 @@ impl Stream {
 
     fn over(tcp: TcpStream, pauses: Option<Pauses>) -> io::Result<Self> {
         socket::set_options(&tcp)?;
-        let tcp = SharedTcp(Arc::new(Tcp { stream: Mutex::new(tcp), written_bytes: AtomicU64::new(0), pauses }));
+        let tcp = Tcp { stream: Mutex::new(tcp), written_bytes: AtomicU64::new(0), pauses, layer: OnceLock::new() };
+        let tcp = SharedTcp(Arc::new(tcp));
         Ok(Self::new(tcp.clone(), Socket(Some(tcp))))
     }
 
     /// Creates a stream that reads and writes through `io`. `socket` is that of the stream below `io`, or the default.
     pub fn new(io: impl AsyncRead + AsyncWrite + Send + Sync + Unpin + 'static, socket: Socket) -> Self {
         Self { io: Box::new(io), peeked: BytesMut::new(), socket }
+    }
+
+    /// Like [`Self::new`] for a protocol that can end before its TCP connection does, as TLS does with `close_notify`. A server then
+    /// treats that end like a close of `socket`.
+    pub fn layered(io: impl AsyncRead + AsyncWrite + Send + Sync + Unpin + 'static, socket: Socket) -> Self {
+        let Some(tcp) = socket.0.as_ref().map(|tcp| &tcp.0) else { return Self::new(io, socket) };
+        let Some(pauses) = &tcp.pauses else { return Self::new(io, socket) };
+
+        let layer = Layer::new(Box::new(io), pauses.for_another_reader(), socket.clone());
+        tcp.layer.get_or_init(|| layer.downgrade());
+        Self::new(layer, socket)
     }
 
     /// Returns the TCP socket below this stream.
@@ -198,6 +213,14 @@ impl Socket {
         self.tcp()?.local_addr().ok()
     }
 
+    /// Returns whether the other side is on this host: it has a loopback address, or the address that it has dialled.
+    #[must_use]
+    pub fn is_within_host(&self) -> bool {
+        let Some(tcp) = self.tcp() else { return true };
+        let (Ok(theirs), Ok(ours)) = (tcp.peer_addr(), tcp.local_addr()) else { return false };
+        theirs.ip().to_canonical().is_loopback() || theirs.ip() == ours.ip()
+    }
+
     /// Returns how many bytes were written, including those that TLS adds.
     #[must_use]
     pub fn written_bytes(&self) -> u64 {
@@ -287,10 +310,12 @@ impl Socket {
         self.0.as_ref()?.0.pauses.as_ref()?.held_until(Instant::now(), || self.has_peer_closed())
     }
 
-    /// Returns whether the other side has closed its half of the connection or is gone, without reading from it.
+    /// Returns whether the other side has closed its half of the connection or is gone. Its input remains to be read.
     #[must_use]
     pub fn has_peer_closed(&self) -> bool {
-        self.tcp().is_some_and(|tcp| platform::has_peer_closed(&tcp))
+        let Some(tcp) = &self.0 else { return false };
+        let has_closed_socket = platform::has_peer_closed(&tcp.lock());
+        has_closed_socket || tcp.0.layer.get().is_some_and(WeakLayer::has_ended)
     }
 
     /// See [`allow_slow_reader`](crate::allow_slow_reader).
@@ -354,6 +379,13 @@ struct Tcp {
     stream: Mutex<TcpStream>,
     written_bytes: AtomicU64,
     pauses: Option<Pauses>,
+    /// What runs over it, if that has an end of its own.
+    layer: OnceLock<WeakLayer>,
+}
+
+/// The error of a read whose input has waited through a pause, in a connection that is closed now.
+fn abandoned() -> io::Error {
+    io::Error::new(io::ErrorKind::ConnectionAborted, "the connection was closed while this process was paused")
 }
 
 impl SharedTcp {
@@ -380,8 +412,7 @@ impl AsyncRead for SharedTcp {
             && pauses.is_abandoned(Instant::now(), || platform::has_peer_closed(&tcp), || platform::input_age(&tcp))
         {
             buffer.set_filled(filled_before);
-            let cause = "the connection was closed while this process was paused";
-            return Poll::Ready(Err(io::Error::new(io::ErrorKind::ConnectionAborted, cause)));
+            return Poll::Ready(Err(abandoned()));
         }
         Poll::Ready(Ok(()))
     }

@@ -65,7 +65,10 @@ impl Sessions {
         let remote = Arc::new(Remote { socket: below.socket().clone(), chain, host });
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
         self.open().insert(id, Arc::clone(&remote));
-        (Stream::new(Session { tls, id, sessions: Arc::clone(self), unused_renewal }, remote.socket.clone()), remote)
+        (
+            Stream::layered(Session { tls, id, sessions: Arc::clone(self), unused_renewal }, remote.socket.clone()),
+            remote,
+        )
     }
 
     pub(crate) fn distrusted_by(&self, certificates: &Certificates) -> Vec<Distrusted> {

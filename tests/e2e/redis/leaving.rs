@@ -4,12 +4,16 @@ use std::io::{Read, Write};
 use std::net::{Shutdown, TcpStream};
 use std::time::{Duration, Instant};
 
+use raft_net::{Encryption, Stream};
+use raft_tls::Purpose;
 use raftd_tests::http::{get, scrape};
 use raftd_tests::patience::{PATIENCE, until};
 use raftd_tests::redis::insist;
 use raftd_tests::{Cluster, Redis};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use super::{STEADY, roles};
+use crate::security::tls::Secured;
 
 const SET: &str = "*3\r\n$3\r\nSET\r\n$3\r\nold\r\n$1\r\n1\r\n";
 const PUT: &str = "PUT /kv/old HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\n1";
@@ -65,6 +69,48 @@ fn a_follower_that_was_paused_runs_nothing_for_closed_connections() {
 
     until(|| reply_on(send_and_close(&address, SET)), |reply| reply == "+OK\r\n");
     until(|| reply_on(send_and_close(&address, PUT)), |reply| reply.starts_with("HTTP/1.1 20"));
+}
+
+#[tokio::test]
+async fn the_end_of_tls_is_a_close_although_its_socket_stays_open() {
+    let mut secured = Secured::new(3);
+    secured.set_flags(&[&STEADY[..], &["--client-tls", "accept"]].concat());
+    secured.cluster.start_all();
+    let (leader, follower) = roles(&secured.cluster);
+    let mut other = Redis::ready(&secured.cluster.address(leader));
+
+    let context = secured.context(Purpose::Clients, "ca", Some("root")).unwrap();
+    let address = secured.cluster.address(follower);
+    Redis::ready(&address);
+    let connect = async || {
+        // TLS closes what it runs on. The half of the pipe stands between it and the socket.
+        let (near, far) = tokio::io::duplex(1 << 16);
+        let (from_tls, mut to_tls) = tokio::io::split(far);
+        let (mut from_node, to_node) = tokio::net::TcpStream::connect(&address).await.unwrap().into_split();
+        tokio::spawn(async move { tokio::io::copy(&mut from_node, &mut to_tls).await.and(to_tls.shutdown().await) });
+        let sent = tokio::spawn(async move {
+            let (mut from_tls, mut to_node) = (from_tls, to_node);
+            tokio::io::copy(&mut from_tls, &mut to_node).await.unwrap();
+            to_node
+        });
+
+        let mut stream = context.connect(Stream::new(near, raft_net::Socket::default()), "127.0.0.1").await.unwrap();
+        stream.write_all(b"PING\r\n").await.unwrap();
+        stream.read_exact(&mut [0; 7]).await.unwrap();
+        (stream, sent)
+    };
+    let (mut leaving, sent) = connect().await;
+
+    secured.cluster.node(follower).pause();
+    assert_eq!(other.ask("BLPOP nothing 0.7"), "nil");
+    leaving.write_all(SET.as_bytes()).await.unwrap();
+    leaving.shutdown().await.unwrap();
+    let _open_socket = sent.await.unwrap();
+    assert_eq!(other.ask("BLPOP nothing 0.1"), "nil");
+    secured.cluster.node(follower).resume();
+
+    assert!(leaving.read_u8().await.is_err(), "the write has a reply");
+    assert_eq!(other.ask("GET old"), "nil");
 }
 
 #[test]
