@@ -51,7 +51,7 @@ impl<'a> PemFile<'a> {
                 (Some(section), None) => {
                     section.text.extend([piece, "\n"]);
                     if piece.starts_with(END) {
-                        open.take().into_iter().for_each(|section| file.add(section));
+                        open.take().into_iter().try_for_each(|section| file.add(section))?;
                     }
                 }
                 (None, Some(label)) => {
@@ -96,7 +96,7 @@ impl<'a> PemFile<'a> {
         self.unused.iter().map(|part| self.error(format!("is used only in part: {part}")))
     }
 
-    fn add(&mut self, section: Section) {
+    fn add(&mut self, section: Section) -> Result<(), LoadError> {
         let cure = match section.label.as_str() {
             // One file may hold a certificate and its key. OpenSSL writes parameters before a key.
             "CERTIFICATE"
@@ -105,14 +105,23 @@ impl<'a> PemFile<'a> {
             | "RSA PRIVATE KEY"
             | "ENCRYPTED PRIVATE KEY"
             | "EC PARAMETERS"
-            | "DH PARAMETERS" => return self.sections.push(section),
+            | "DH PARAMETERS" => {
+                self.sections.push(section);
+                return Ok(());
+            }
+            // To ignore it would admit those whom the operator has locked out.
+            "X509 CRL" => {
+                let cure =
+                    "revocation lists are not read, so remove it, and delete the revoked users or replace the CA";
+                return Err(self.error(format!("has a revocation list on line {}; {cure}", section.line)));
+            }
             "TRUSTED CERTIFICATE" | "X509 CERTIFICATE" => "convert it with `openssl x509`",
             "PKCS7" | "CMS" | "PKCS #7 SIGNED DATA" => "convert it with `openssl pkcs7 -print_certs`",
             "CERTIFICATE REQUEST" | "NEW CERTIFICATE REQUEST" => "have a CA sign it",
-            "X509 CRL" => "revocation lists are not read, so remove it",
             _ => "only certificates and private keys are read",
         };
         self.unused.push(format!("line {} begins a section {}; {cure}", section.line, section.label));
+        Ok(())
     }
 
     /// Text between sections is a comment, unless it has a marker or most of one. A `#` takes a section out on purpose.

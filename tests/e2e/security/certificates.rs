@@ -60,8 +60,8 @@ fn an_unused_part_of_a_file_is_reported_by_the_server_and_by_raftctl() {
     let mut secured = Secured::new(1);
     secured.cluster.start_all();
     let ca = fs::read_to_string(secured.file("ca")).unwrap();
-    fs::write(secured.file("ca"), ca.replace("CERTIFICATE", "X509 CRL") + &ca).unwrap();
-    let warning = "ca.pem is used only in part: line 1 begins a section X509 CRL; revocation lists are not read";
+    fs::write(secured.file("ca"), ca.replace("CERTIFICATE", "PKCS7") + &ca).unwrap();
+    let warning = "ca.pem is used only in part: line 1 begins a section PKCS7; convert it";
     secured.reload(warning);
     assert!(check_config(&secured, &[])[0].contains(warning));
     let answer = secured.ctl().run(&["set", "a", "1"]);

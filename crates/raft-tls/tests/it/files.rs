@@ -75,7 +75,6 @@ fn a_part_that_is_not_used_is_a_warning_and_an_error_if_it_is_all_there_is() {
         ),
         (labelled("PKCS7"), "convert it with `openssl pkcs7 -print_certs`"),
         (labelled("NEW CERTIFICATE REQUEST"), "have a CA sign it"),
-        (labelled("X509 CRL"), "revocation lists are not read"),
         (format!("{{\"cert\": {ca:?}}}\n").into_bytes(), "line 1 has PEM inside a JSON string"),
         (format!("issuing_ca    {ca}").into_bytes(), "line 1 has a marker outside a section"),
         ((ca.replace('\n', " ") + "\n").into_bytes(), "BEGIN and END each need a line of their own"),
@@ -97,6 +96,7 @@ fn a_damaged_or_unsupported_file_is_an_error() {
     };
     assert_fails(load(&plain, without_line(ca.lines().count() - 1) + &ca), "is not valid PEM from line 1 on");
     assert_fails(load(&plain, without_line(2) + &ca), "has a section on line 1 that is not a well-formed X.509");
+    assert_fails(load(&plain, ca.replace("CERTIFICATE", "X509 CRL") + &ca), "has a revocation list on line 1");
     assert_fails(load(&plain, b"\xfe\xed\xfe\xed\0\0\0\x02"), "is a Java keystore");
     assert_fails(load(&text("secp256k1"), &ca), "own.pem has an unsupported key; use ECDSA (P-256, P-384, P-521)");
     let mismatched = Files::default().with_identity(fixture("p521-sha512"), fixture("like-auto-tls"));
