@@ -12,7 +12,7 @@ const PROXY_LOCAL: &[u8] = b"\r\n\r\n\0\r\nQUIT\n\x20";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Detected {
-    /// Also whatever is unknown, which the native handshake rejects.
+    /// Also whatever is unknown and not text, which the native handshake rejects.
     Native,
     Tls,
     Http1,
@@ -27,7 +27,7 @@ pub(crate) enum Detected {
 const BEGINNINGS: [(&[u8], Detected); 15] = [
     (b"\x16\x03", Detected::Tls),
     (b"PRI ", Detected::Http2),
-    (b"GET ", Detected::Http1),
+    (b"raftd\r\n", Detected::Native),
     (b"HEAD ", Detected::Http1),
     (b"POST ", Detected::Http1),
     (b"PUT ", Detected::Http1),
@@ -42,34 +42,58 @@ const BEGINNINGS: [(&[u8], Detected); 15] = [
     (b"\r\n\r\n\0", Detected::Proxy),
 ];
 
-/// The commands with which load balancers begin their checks of a Redis: as a line, and in any case.
-const INLINE_COMMANDS: [&[u8]; 9] =
-    [b"AUTH", b"CLIENT", b"ECHO", b"HELLO", b"INFO", b"PING", b"ROLE", b"SELECT", b"SENTINEL"];
+/// As much as a request's line and headers may have in HTTP.
+const MAX_LINE_BYTES: usize = 16 << 10;
 
 impl Detected {
     /// Waits for as many bytes as decide it. They remain to be read.
     pub(crate) async fn in_stream(stream: &mut Stream) -> io::Result<Self> {
         let mut first = stream.peek(1).await?;
         loop {
-            if let Some((_, protocol)) = BEGINNINGS.iter().find(|(beginning, _)| first.starts_with(beginning)) {
-                return Ok(*protocol);
-            }
-            if INLINE_COMMANDS.iter().any(|command| begins_in_any_case(first, command)) {
-                return Ok(Self::Redis);
-            }
-            let is_undecided = BEGINNINGS.iter().any(|(beginning, _)| beginning.starts_with(first))
-                || INLINE_COMMANDS.iter().any(|command| begins_in_any_case(command, first));
-            if !is_undecided {
-                return Ok(Self::Native);
+            if let Some(protocol) = Self::of(first) {
+                return Ok(protocol);
             }
             let more = first.len() + 1;
             first = stream.peek(more).await?;
         }
     }
+
+    /// `None` if it takes more bytes.
+    fn of(first: &[u8]) -> Option<Self> {
+        if let Some((_, protocol)) = BEGINNINGS.iter().find(|(beginning, _)| first.starts_with(beginning)) {
+            return Some(*protocol);
+        }
+        if BEGINNINGS.iter().any(|(beginning, _)| beginning.starts_with(first)) {
+            return None;
+        }
+
+        // Redis also takes its commands as lines of text, from a load balancer's check or from a file. An editor may have put
+        // a byte order mark in front.
+        let text = first.trim_ascii_start();
+        if text.first().is_some_and(|byte| !byte.is_ascii_graphic() && *byte != 0xEF) {
+            return Some(Self::Native);
+        }
+
+        // `GET` belongs to both protocols, and the body of an HTTP request must never run as commands.
+        match text.iter().position(|byte| *byte == b'\n').and_then(|end| text.get(..end)) {
+            Some(line) if is_request_line(line) => Some(Self::Http1),
+            Some(_) => Some(Self::Redis),
+            None if first.len() < MAX_LINE_BYTES => None,
+            None if text.starts_with(b"GET ") => Some(Self::Http1),
+            None => Some(Self::Redis),
+        }
+    }
 }
 
-fn begins_in_any_case(bytes: &[u8], beginning: &[u8]) -> bool {
-    bytes.get(..beginning.len()).is_some_and(|first| first.eq_ignore_ascii_case(beginning))
+/// Whether a line has the form `METHOD TARGET HTTP/VERSION`. `SET protocol HTTP/1.1` does not, because its key is no target.
+fn is_request_line(line: &[u8]) -> bool {
+    let mut words = line.trim_ascii_end().split(|byte| *byte == b' ');
+    let (Some(method), Some(target), Some(version)) = (words.next(), words.next(), words.next_back()) else {
+        return false;
+    };
+
+    let is_target = method == b"GET" || target.starts_with(b"/") || target.starts_with(b"http");
+    is_target && version.starts_with(b"HTTP/")
 }
 
 /// Reads a PROXY header of version 1 or 2. Returns the client's address; `None` for the proxy's own connections.
@@ -120,10 +144,24 @@ mod tests {
 
     #[tokio::test]
     async fn first_bytes_decide_and_are_kept() {
-        let others =
-            [(&raft_net::MAGIC[..], Detected::Native), (b"GEX", Detected::Native), (b"GET key\r\n", Detected::Http1)];
-        let lines = INLINE_COMMANDS.into_iter().chain([&b"info replication"[..]]).map(|line| (line, Detected::Redis));
-        for (bytes, protocol) in BEGINNINGS.into_iter().chain(others).chain(lines) {
+        let long = |beginning: &str| [beginning.as_bytes(), &[b'x'; MAX_LINE_BYTES]].concat();
+        let (long_target, long_value) = (long("GET /"), long("SET key "));
+        let others: [(&[u8], _); _] = [
+            (&raft_net::MAGIC, Detected::Native),
+            (b"\x01\x02", Detected::Native),
+            (b"GET / HTTP/1.1\r\n", Detected::Http1),
+            (b"\r\nGET /kv/a b HTTP/1.0\n", Detected::Http1),
+            (b"PROPFIND /kv HTTP/1.1\r\n", Detected::Http1),
+            (&long_target, Detected::Http1),
+            (b"PING\r\n", Detected::Redis),
+            (b"info replication\n", Detected::Redis),
+            (b"GET /key\r\n", Detected::Redis),
+            (b"SET protocol HTTP/1.1\n", Detected::Redis),
+            (b"\r\n\r\n  rpush shelf apple\n", Detected::Redis),
+            (b"\xEF\xBB\xBFSET a 1\n", Detected::Redis),
+            (&long_value, Detected::Redis),
+        ];
+        for (bytes, protocol) in BEGINNINGS.into_iter().chain(others) {
             let mut stream = trickle(bytes);
             assert_eq!(Detected::in_stream(&mut stream).await.unwrap(), protocol);
             assert_eq!(rest(stream).await, bytes);
