@@ -14,6 +14,8 @@ x-node: &node
   environment:
     RAFTD_LISTEN: 0.0.0.0:7001
     RAFTD_CLUSTER: 1=node1:7001,2=node2:7001,3=node3:7001
+    # The ports are published on loopback only, but other containers of this project can read and write everything.
+    RAFTD_INSECURE: "true"
     RAFTD_PROTOCOLS: view,etcd,kv,redis
     RAFTD_ALLOWED_HOSTS: node1,node2,node3
 

@@ -18,8 +18,8 @@ pub const CONTINENT_TIMERS: [&str; 4] = ["--election-timeout", "1s..2s", "--hear
 pub const WORLD_TIMERS: [&str; 4] = ["--election-timeout", "3s..6s", "--heartbeat-interval", "300ms"];
 
 const PORT: u16 = 7001;
-/// Without users, a node serves some of these only on loopback unless they are named.
-const PROTOCOLS: [&str; 2] = ["--protocols", "etcd,kv,redis"];
+/// Without users and TLS, a node serves other hosts only with these.
+const OPEN: [&str; 3] = ["--insecure", "--protocols", "etcd,kv,redis"];
 
 /// Dropping it kills the servers and removes their folder, unless the test has failed.
 #[derive(Debug)]
@@ -52,9 +52,19 @@ impl Sites {
 
     /// Starts a node on its host. `flags` are those of `raftd` without `--id` and `--data-dir`.
     pub fn start_node(&mut self, id: Host, flags: &[&str]) {
-        let mut node = Node::new(self.folder.path(), id.into(), &[flags, &PROTOCOLS].concat());
+        self.start_closed_node(id, &[flags, &OPEN].concat());
+    }
+
+    /// The same without `--insecure` and `--protocols`.
+    pub fn start_closed_node(&mut self, id: Host, flags: &[&str]) {
+        let mut node = Node::new(self.folder.path(), id.into(), flags);
         self.hosts.on(id, || node.start());
         self.nodes.push(node);
+    }
+
+    /// Adds a node that has no flags yet, and is not running.
+    pub fn add_node(&mut self, id: Host) {
+        self.nodes.push(Node::new(self.folder.path(), id.into(), &[]));
     }
 
     /// Starts a new cluster of these voters with additional flags, and waits until the first of them leads.

@@ -69,6 +69,7 @@ mod service;
 mod settings;
 mod shared_quota;
 mod slow_log;
+mod strangers;
 mod transfers;
 mod users;
 mod waits;

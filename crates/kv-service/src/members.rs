@@ -25,6 +25,7 @@ pub(crate) fn reply_status(
     statistics: Option<&NodeStatistics>,
     memory: Option<NodeMemory>,
     catch_up: CatchUp,
+    refuses_other_hosts: bool,
     context: &mut Context<'_, '_>,
 ) {
     let details = options.details.then(|| {
@@ -38,6 +39,7 @@ pub(crate) fn reply_status(
         details.memory = memory.map(Box::new);
         details.notes = Some(Box::new(notes(memory, context.node)));
         details.annex = Some(Box::new(redis_data::status(context.node.machine().redis())));
+        details.refuses_other_hosts = refuses_other_hosts;
 
         let own_data = details.own_data.get_or_insert_default();
         own_data.later_entries = catch_up.later_entries(context.node);

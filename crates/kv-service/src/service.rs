@@ -41,6 +41,7 @@ use crate::redis_lease::RedisLease;
 use crate::request::{ClientRequest, PendingRead, PendingRequest, RequestId, Waiting};
 use crate::settings::ServiceLimits;
 use crate::slow_log::SlowLog;
+use crate::strangers::Strangers;
 use crate::transfers::Transfers;
 use crate::users::Users;
 use crate::watch_requests::WatchRequests;
@@ -53,6 +54,7 @@ const LEAST_PINNED_BYTES: u64 = 32 << 20;
 pub struct ClientService {
     limits: ServiceLimits,
     users: Users,
+    strangers: Strangers,
     audit_log: Option<&'static dyn AuditLog>,
     watches: WatchRequests,
     pins: Pins,
@@ -87,6 +89,7 @@ impl ClientService {
         Self {
             limits,
             users: Users::default(),
+            strangers: Strangers::default(),
             audit_log: None,
             watches: WatchRequests::new(limits.unwritten_bytes),
             pins: Pins::new(limits.policy.history_bytes.max(LEAST_PINNED_BYTES)),
@@ -211,6 +214,13 @@ impl ClientService {
         self
     }
 
+    /// Reports in the status that other hosts are refused, while there are no users.
+    #[must_use]
+    pub const fn with_strangers_expected(mut self) -> Self {
+        self.strangers.are_expected = true;
+        self
+    }
+
     /// Returns the passwords that the driver must hash, off the event loop. For `raftd` and the simulator.
     #[doc(hidden)]
     pub fn password_jobs(&mut self) -> Receiver<PasswordJob> {
@@ -232,6 +242,7 @@ impl Service<KvMachine> for ClientService {
     }
 
     fn handle_connected(&mut self, connection: ConnectionId, caller: Caller) {
+        self.strangers.handle_connected(connection, &caller);
         self.users.callers.add(connection, caller);
     }
 
@@ -325,7 +336,12 @@ impl Service<KvMachine> for ClientService {
         let audit = request.audit.clone();
         let is_slow = self.slow_log.is_slow(receipt.at, now);
         let slow = is_slow.then(|| Some((request.arrival(), complete::subject(&request, &answer)?))).flatten();
-        if let Err(error) = self.complete(request, answer, &mut context) {
+        let admitted = if answer == Answer::ReadReady {
+            self.strangers.check(id.connection, &mut self.users, self.catch_up, &context)
+        } else {
+            Ok(())
+        };
+        if let Err(error) = admitted.and_then(|()| self.complete(request, answer, &mut context)) {
             audit.log(Err(&error));
             self.transfers.handle_failed(id);
             context.reply(id, Err(error));
@@ -355,6 +371,7 @@ impl Service<KvMachine> for ClientService {
             self.slow_log.end_connection(connection, caller);
         }
         self.slow_log.write(&self.users.callers);
+        self.strangers.handle_left(connection);
         self.clients.remove(connection);
         self.transfers.end_connection(connection);
         self.watches.end_connection(connection, replies);
@@ -389,6 +406,7 @@ impl Service<KvMachine> for ClientService {
         has_requested |= self.users.advance(&mut self.latencies, &mut context);
         has_requested |= self.catch_up.advance(now, context.node);
         has_requested |= self.advance_transfers(&mut context);
+        self.strangers.observe(&mut self.users, self.catch_up, &context);
 
         for connection in self.ended_relays.drain(..) {
             context.node.withdraw(ClientName { connection: connection.0, origin: 0 }, None);

@@ -33,7 +33,7 @@ pub(crate) use self::callers::Callers;
 use self::changes::InitialRoot;
 use self::queue::{Claim, MAX_WAITING, Queue};
 use self::rights::UnappliedChanges;
-pub(crate) use self::rights::{Rights, refused};
+pub(crate) use self::rights::{Rights, behind, refused};
 pub use self::tokens::TokenLife;
 use crate::context::Context;
 use crate::errors::rejection;

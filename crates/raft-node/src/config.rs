@@ -32,6 +32,9 @@ pub struct NodeConfig {
     pub join: Vec<String>,
     /// Addresses to dial for peers instead of their advertised ones.
     pub dial: BTreeMap<NodeId, String>,
+    /// Whether to trust other hosts without TLS, as peers and as clients. Anyone who can reach the node can then read and change all
+    /// its data. The default is `false`: other hosts need [`Network::encrypted`](crate::Network::encrypted).
+    pub insecure: bool,
     /// The minimum election timeout T (§3.4).
     pub election_timeout_min: Duration,
     /// The maximum election timeout, at least 2 T.
@@ -132,6 +135,7 @@ impl NodeConfig {
             cluster: BTreeMap::new(),
             join: Vec::new(),
             dial: BTreeMap::new(),
+            insecure: false,
             election_timeout_min: Duration::from_millis(150),
             election_timeout_max: Duration::from_millis(300),
             heartbeat_interval: Duration::from_millis(30),

@@ -100,6 +100,12 @@ pub enum StartError {
          or give the network a router that accepts them"
     )]
     CannotAcceptPeers,
+    /// The node has peers, listens for them on a network address, and could not tell them from strangers.
+    #[error(
+        "anyone who can reach this node could act as a peer, and read and change all data; start it with `Network::encrypted`, or \
+         on a private network set `NodeConfig::insecure`"
+    )]
+    OpenToPeers,
     /// An address cannot be bound.
     #[error("cannot listen on {address}: {source}{}", listen_advice(.source))]
     Listen {

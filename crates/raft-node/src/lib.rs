@@ -138,8 +138,9 @@ pub mod network {
     pub use crate::config::Limits;
     pub use crate::io::net::client_handle::{ClientSlot, ClientSlots};
     #[cfg(unix)]
-    pub use crate::io::net::listeners::Listeners;
+    pub use crate::io::net::deadline::Deadline;
     #[cfg(unix)]
+    pub use crate::io::net::listeners::Listeners;
     pub use crate::io::net::network::{Gate, Incoming, Network, Routed, Router};
     pub use crate::server::handshake_rules::Serves;
 }

@@ -51,7 +51,8 @@ async fn serve(mut stream: Stream) -> io::Result<()> {
         Detected::Tls => ClientHello::read(stream).await?.reject().await,
         protocol @ (Detected::Http1 | Detected::Http2) => {
             let (parts, handlers) = &*SERVER;
-            let arrival = Arrival { listener: Listener::Shared, restriction: None, may_be_peer: true };
+            let arrival =
+                Arrival { listener: Listener::Shared, restriction: None, may_be_peer: true, is_stranger: false };
             let connection = parts.clients.registry.open(Protocol::Http, Caller::default(), arrival);
             let is_http2 = protocol == Detected::Http2;
             (handlers.http)(HttpConnection { stream, is_http2, connection, stopping: CancellationToken::new() }).await;

@@ -85,6 +85,7 @@ fn serve(inputs: Inputs, check_config: bool) -> Result<(), RunError> {
 
 fn check(inputs: &Inputs) -> Result<(), RunError> {
     let loaded = inputs.load()?;
+    loaded.config.check_peers()?;
     data_dir::refuse_foreign_data(loaded.config.data_dir())?;
     server::initial_root(&loaded.config)?;
     loaded.config.settings().read_redis_password().map_err(RunError::Usage)?;

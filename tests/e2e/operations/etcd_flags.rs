@@ -91,6 +91,25 @@ fn a_control_plane_forms_grows_and_restarts_with_the_flags_of_kubeadm() {
 }
 
 #[test]
+fn a_certificate_names_a_user_only_with_client_cert_auth() {
+    let plane = ControlPlane::new();
+    let password = plane.folder.path().join("password");
+    fs::write(&password, "a good password").unwrap();
+    let password = password.to_str().unwrap();
+    let client = plane.ctl(&plane.addresses(1)[0]).with("--timeout", "60s");
+
+    let member = plane.start(1, &[1], &[]);
+    client.run(&["user", "add", "client", "--no-password", "--readwrite", "app/"]).done();
+    client.run(&["auth", "enable", "--new-password-file", password]).done();
+    client.run(&["set", "app/secret", "1"]).done();
+    drop(member);
+
+    let _member = plane.start(1, &[1], &["--client-cert-auth=false"]);
+    client.clone().with("--user", "root").with("--password-file", password).run(&["get", "app/secret"]).done();
+    assert_eq!(client.run(&["get", "app/secret"]).json()["error"], "denied");
+}
+
+#[test]
 fn versions_and_cipher_suites_of_tls_are_restricted_for_clients() {
     if !has_or_skips("openssl") {
         return;

@@ -1,12 +1,11 @@
 //! One port for every protocol: what they share, and what none can take from the others.
 
-use std::io::{BufRead, BufReader, Write};
+use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
 use raftd_local::certificates;
-use raftd_tests::Cluster;
-use raftd_tests::patience::until;
+use raftd_tests::{Cluster, Redis};
 
 const VERSION: &str = "GET /version HTTP/1.1\r\n\r\n";
 const LIVEZ: &str = "GET /livez HTTP/1.1\r\n\r\n";
@@ -70,10 +69,45 @@ fn only_a_trusted_proxy_names_the_client() {
 }
 
 #[test]
-fn a_redis_client_is_recognized_by_an_array_or_a_ping() {
-    let mut cluster = Cluster::new(1, &[]);
-    cluster.start_all();
-    for request in ["PING\r\n", "*1\r\n$4\r\nPING\r\n"] {
-        until(|| ask(&cluster.address(1), request).0, |line| line == "+PONG");
+fn a_redis_client_may_begin_with_any_line_of_text() {
+    let cluster = Cluster::start(1);
+    let mut redis = Redis::ready(&cluster.address(1));
+    for (request, reply) in [
+        ("PING\r\n", "+PONG"),
+        ("*1\r\n$4\r\nPING\r\n", "+PONG"),
+        ("GET /label\r\n", "$-1"),
+        ("SET label 'two words'\n", "+OK"),
+        ("\r\n\r\n  rpush shelf apple pear\r\n", ":2"),
+    ] {
+        assert_eq!(ask(&cluster.address(1), request).0, reply, "{request}");
+    }
+
+    let (status, _) = ask(&cluster.address(1), "PROPFIND / HTTP/1.1\r\nContent-Length: 10\r\n\r\nFLUSHALL\r\n");
+    assert!(status.starts_with("HTTP/1.1 405"), "{status}");
+    assert_eq!(redis.ask("GET label"), "two words");
+}
+
+#[test]
+fn a_connection_may_idle_before_its_first_command_also_behind_a_proxy() {
+    let cluster =
+        Cluster::start_with(1, &["--handshake-timeout=1s", "--trusted-proxies=127.0.0.1", "--protocols=redis"]);
+    let address = cluster.address(1);
+    Redis::ready(&address);
+    let open = |beginning: &str| {
+        let mut stream = TcpStream::connect(&address).unwrap();
+        stream.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
+        stream.write_all(beginning.as_bytes()).unwrap();
+        stream
+    };
+    let idle = ["", "PROXY TCP4 127.0.0.1 127.0.0.1 1234 7001\r\n"].map(open);
+
+    // A handshake that has begun later has had its time.
+    assert_eq!(open("PIN").read(&mut [0]).unwrap(), 0);
+
+    for mut stream in idle {
+        let mut reply = [0; 7];
+        stream.write_all(b"PING\r\n").unwrap();
+        stream.read_exact(&mut reply).unwrap();
+        assert_eq!(&reply, b"+PONG\r\n");
     }
 }

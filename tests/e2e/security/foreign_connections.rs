@@ -12,11 +12,11 @@ use serde_json::json;
 fn foreign_bytes() -> Vec<(&'static str, Vec<u8>)> {
     let tls_hello = [&[0x16, 0x03, 0x01, 0x02, 0x00, 0x01, 0x00, 0x01, 0xFC, 0x03, 0x03][..], &noise(501)].concat();
     let mut all = vec![
-        ("nothing", Vec::new()),
         ("one byte", vec![0]),
         ("1 MiB of noise", noise(1 << 20)),
         ("a malformed HTTP request", b"GET / HTTP/1.1\r\nHost localhost\r\n\r\n".to_vec()),
         ("a TLS hello", tls_hello),
+        ("a line without an end", b"SET key".to_vec()),
         ("zeros", vec![0; 4096]),
         ("ones", vec![0xFF; 4096]),
         ("a malformed Redis command", b"*1\r\n$x\r\nPING\r\n".to_vec()),
@@ -100,6 +100,9 @@ fn silent_connections_do_not_block_clients() {
     let before = cluster.node(1).resident_bytes();
     let idle: Vec<TcpStream> = (0..300).map(|_| connect(&address)).collect();
     cluster.ctl().run(&["set", "k", "v"]).done();
+
+    // The time for the handshake begins with the first byte.
+    idle.iter().for_each(|mut stream| stream.write_all(b"r").unwrap());
     for stream in idle {
         wait_for_close(stream, "silence");
     }

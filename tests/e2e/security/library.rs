@@ -12,7 +12,7 @@ use raftd_tests::programs::folder;
 use serde::{Deserialize, Serialize};
 
 #[derive(Default, Serialize, Deserialize)]
-struct Counter(u64);
+pub(super) struct Counter(u64);
 
 impl App for Counter {
     type Command = ();

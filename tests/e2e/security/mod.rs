@@ -4,6 +4,7 @@ mod audit;
 mod certificates;
 mod foreign_connections;
 mod library;
+mod other_hosts;
 mod terminal_escapes;
 pub(crate) mod tls;
 pub(crate) mod users;

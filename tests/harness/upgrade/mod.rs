@@ -4,12 +4,14 @@
 //! |---|---|
 //! | `load` | clients that detect lost and repeated writes, stale reads and missing events |
 //! | `redis_writer` | the same for a Redis client, if the earlier release serves any |
+//! | `other_hosts` | upgrades a cluster without TLS whose nodes are on different hosts, and returns |
 //! | `commands` | every command of `raftctl`, and which parts of the answers must not depend on the release |
 //!
 //! `cargo xtask upgrade` runs it. It panics with what was broken, and the servers' logs.
 
 mod commands;
 mod load;
+mod other_hosts;
 mod redis_writer;
 
 use std::collections::BTreeMap;
@@ -55,6 +57,8 @@ impl std::fmt::Display for Release {
 /// # Panics
 /// If a guarantee is broken.
 pub fn upgrade(old: &Programs) {
+    other_hosts::upgrade_and_return(old);
+
     for leader_first in [true, false] {
         println!("upgrading the leader {}", if leader_first { "first" } else { "last" });
         let mut trial = Trial::start(old);

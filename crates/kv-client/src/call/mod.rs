@@ -29,7 +29,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use kv_store::api::{RequestBody, RequestErrorKind, Response, ResponseBody};
+use kv_store::api::{RequestBody, RequestError, RequestErrorKind, Response, ResponseBody};
 
 use crate::call::attempts::{Attempts, Next, Renewal, RetryTarget};
 use crate::call::handshake::{Greeting, outside};
@@ -160,6 +160,17 @@ impl Call {
         payload: Bytes,
         now: Instant,
     ) -> Action {
+        // A cluster without users serves each host through its own node, which forwards to the leader.
+        let is_endpoint = || client.config.endpoints.iter().any(|endpoint| **endpoint == *self.address);
+        if let Err(error) = &response.body
+            && *error == RequestError::other_host()
+            && !is_endpoint()
+            && !self.request.needs_leader()
+        {
+            let next = self.attempts.no_response(&self.address, &ConnectionError::NotSent);
+            return self.follow(client, next, Bytes::new(), now);
+        }
+
         let mut routing = client.routing();
         routing.worked(&self.address);
         if let Some(leader) = &response.leader {

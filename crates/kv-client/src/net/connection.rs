@@ -85,7 +85,7 @@ impl Connection {
             tokio::spawn(write_requests(writing, socket.clone(), Arc::clone(&overhead_bytes), Arc::clone(&in_flight)));
         let tasks = [reader.abort_handle(), writer.abort_handle()];
 
-        let is_confidential = socket.peer_address().is_some_and(|address| address.ip().to_canonical().is_loopback());
+        let is_confidential = socket.peer_address().is_some() && socket.is_within_host();
         let (logins, last_denial) = Default::default();
         Self {
             socket,

@@ -1,6 +1,7 @@
 //! The first half of a request: it is checked, and then answered at once or passed to the node.
 
 use bytes::Bytes;
+use kv_store::ReadOptions;
 use kv_store::api::{BackupPart, Consistency, RequestError, ResponseBody};
 use kv_store::protocol::{AnyEnvelope, ApiCall, Findings, Inquiry, disguise};
 use raft_core::NodeId;
@@ -10,7 +11,7 @@ use super::ClientService;
 use crate::context::Context;
 use crate::errors::request_error;
 use crate::reads::{StoreReader, request_read};
-use crate::request::{PendingRead, PendingRequest, Waiting};
+use crate::request::{PendingRead, PendingRequest, RequestId, Waiting};
 use crate::users::Rights;
 use crate::watch::Filter;
 use crate::{backup, cluster, level, members, memory, recording, redis_data};
@@ -25,6 +26,9 @@ impl ClientService {
         context: &mut Context<'_, '_>,
     ) -> Result<(), RequestError> {
         call.check_sizes(payload_bytes, &self.limits.sizes())?;
+        if !matches!(call, ApiCall::Status(_)) {
+            self.strangers.check(request.id.connection, &mut self.users, self.catch_up, context)?;
+        }
         let rights = self.users.admit(&request, &call, context)?;
 
         // A watch waits among the pending ones, where its client can end it.
@@ -87,9 +91,7 @@ impl ClientService {
                 context.reply_with(id, Ok(disguise::acknowledgement(context.store().revision())), payload);
             }
             ApiCall::Users(call) => self.users.handle_request(request, call, context)?,
-            ApiCall::Status(options) => {
-                members::reply_status(id, options, self.statistics.as_deref(), self.memory, self.catch_up, context)
-            }
+            ApiCall::Status(options) => self.reply_status(id, options, context),
             ApiCall::Events(wanted) => recording::request(request, &wanted, context),
             ApiCall::StateHash(revision) => {
                 let revision = revision.unwrap_or_else(|| context.store().revision());
@@ -129,6 +131,11 @@ impl ClientService {
         }
 
         Ok(())
+    }
+
+    fn reply_status(&self, id: RequestId, options: ReadOptions, context: &mut Context<'_, '_>) {
+        let statistics = self.statistics.as_deref();
+        members::reply_status(id, options, statistics, self.memory, self.catch_up, self.strangers.are_refused, context);
     }
 
     /// Ends a watch, or a write of a gateway whose client has stopped waiting.

@@ -151,7 +151,7 @@ pub(crate) fn refused(denial: Denial) -> RequestError {
 }
 
 /// Clients of every version retry after this kind.
-pub(super) fn behind() -> RequestError {
+pub(crate) fn behind() -> RequestError {
     let message = "this node cannot confirm that its users are up to date; retry, or use another node";
     rejection(RequestErrorKind::NoLeader, message.to_owned())
 }

@@ -80,6 +80,9 @@ pub struct Details {
     #[doc(hidden)]
     #[serde(skip)]
     pub own_data: Option<Box<OwnData>>,
+    /// Whether the node listens on a network address, and refuses the clients there for lack of users. Only with its status.
+    #[serde(skip)]
+    pub refuses_other_hosts: bool,
 }
 
 /// What a node says of its own copy of the data. Not covered by the compatibility promise.
@@ -230,10 +233,11 @@ impl Details {
     /// The payload of a response.
     #[must_use]
     pub fn to_payload(&self) -> Bytes {
-        let Self { notes, annex, replication, trouble, leaderless, own_data, .. } = self;
+        let Self { notes, annex, replication, trouble, leaderless, own_data, refuses_other_hosts, .. } = self;
 
         // Only the last fields can be omitted.
         let hidden = match (notes, annex, replication, trouble, leaderless, own_data) {
+            all if *refuses_other_hosts => encoded(&(all, true)),
             (None, None, None, None, None, None) => return encoded(self),
             (notes, None, None, None, None, None) => encoded(notes),
             (notes, annex, None, None, None, None) => encoded(&(notes, annex)),
@@ -259,7 +263,8 @@ impl Details {
         let (replication, later) = postcard::take_from_bytes(later).unwrap_or_default();
         let (trouble, later) = postcard::take_from_bytes(later).unwrap_or_default();
         let (leaderless, later) = postcard::take_from_bytes(later).unwrap_or_default();
-        let own_data = postcard::from_bytes(later).unwrap_or_default();
+        let (own_data, later) = postcard::take_from_bytes(later).unwrap_or_default();
+        let refuses_other_hosts = postcard::from_bytes(later).unwrap_or_default();
         Some(Self {
             expiries,
             lease_keys,
@@ -273,6 +278,7 @@ impl Details {
             trouble,
             leaderless,
             own_data,
+            refuses_other_hosts,
         })
     }
 }
@@ -350,7 +356,10 @@ mod tests {
             with_own_data.to_payload()[..],
             *[&without_leader.to_payload()[..], &[1, 1, 5, 1, 1, 1, b'f']].concat()
         );
+        let refusing = Details { refuses_other_hosts: true, ..with_own_data.clone() };
+        assert_eq!(refusing.to_payload()[..], *[&with_own_data.to_payload()[..], &[1]].concat());
         for details in [
+            refusing,
             with_own_data,
             without_leader,
             with_trouble,

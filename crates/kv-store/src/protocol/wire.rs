@@ -321,6 +321,16 @@ pub struct RequestError {
     pub maybe_applied: bool,
 }
 
+impl RequestError {
+    /// The refusal of a client on another host that has not proven who it is, by a node without users.
+    #[must_use]
+    pub fn other_host() -> Self {
+        let message = "this node has no users, so it serves only its own host; enable users there, use a client certificate, \
+                       or on a private network start the nodes with --insecure";
+        Self { kind: RequestErrorKind::Denied, message: message.to_owned(), maybe_applied: false }
+    }
+}
+
 /// The classes of [`RequestError`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]

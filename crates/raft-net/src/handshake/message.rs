@@ -185,4 +185,7 @@ pub enum HandshakeRefusal {
         /// The node ID.
         id: u64,
     },
+    /// The dialer is on another host, and has not proven who it is.
+    #[error("it serves other hosts only with TLS certificates, or if it has the setting `insecure`")]
+    OtherHost,
 }

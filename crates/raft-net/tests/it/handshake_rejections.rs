@@ -152,6 +152,7 @@ pub(crate) fn refusals() -> Vec<HandshakeRefusal> {
         HandshakeRefusal::PeerCertificateRequired,
         HandshakeRefusal::Starting,
         HandshakeRefusal::RunsTwice { id: 3 },
+        HandshakeRefusal::OtherHost,
     ]
 }
 

@@ -17,18 +17,31 @@ pub struct Caller {
     /// compatibility.
     #[doc(hidden)]
     pub is_relayed: bool,
+    /// Whether it is on another host and has proven nothing, so that the service must give it no data without a login.
+    pub needs_users: bool,
+    /// Whether it is on this host although its address is not a loopback address.
+    pub is_on_own_host: bool,
 }
 
 impl Caller {
     /// An anonymous caller on a plaintext connection.
     #[must_use]
     pub const fn at(address: SocketAddr) -> Self {
-        Self { address: Some(address), is_encrypted: false, user: None, is_relayed: false }
+        Self {
+            address: Some(address),
+            is_encrypted: false,
+            user: None,
+            is_relayed: false,
+            needs_users: false,
+            is_on_own_host: false,
+        }
     }
 
     /// Whether the connection is encrypted or stays on this machine, so that it may carry a password.
     #[must_use]
     pub fn is_confidential(&self) -> bool {
-        self.is_encrypted || self.address.is_none_or(|address| address.ip().to_canonical().is_loopback())
+        self.is_encrypted
+            || self.is_on_own_host
+            || self.address.is_none_or(|address| address.ip().to_canonical().is_loopback())
     }
 }

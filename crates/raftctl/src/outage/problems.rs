@@ -56,6 +56,7 @@ impl Problems {
             found.push(Problem::new("no node knows a leader", "if that lasts, read the logs of the nodes"));
         }
         found.extend(folders_set_aside(overview));
+        found.extend(closed_nodes(overview));
 
         let lacks_majority = matches!(outage, Some(Outage::NoMajority(_) | Outage::LostData(_)));
         let is_blocked = !has_leader && !troubles.is_empty() && overview.rejections.is_empty();
@@ -119,6 +120,16 @@ fn folders_set_aside(overview: &Overview) -> impl Iterator<Item = Problem> {
             Problem::new(&cause, "read it with `raftd log --data-dir`, and delete it once no write is missed")
         },
     )
+}
+
+fn closed_nodes(overview: &Overview) -> Option<Problem> {
+    let closed = reports(overview).filter(|(_, condition)| condition.refuses_other_hosts);
+    let nodes = Vec::from_iter(closed.map(|(status, _)| Member::of(overview, status.id)));
+
+    let cause = format!("there are no users, so clients on other hosts are refused by {}", list(&nodes, "and"));
+    let next_step = "run `raftctl auth enable` on the host of a node, require client certificates, or on a private network \
+                     start the nodes with --insecure";
+    (!nodes.is_empty()).then(|| Problem::new(&cause, next_step))
 }
 
 fn silent_nodes(overview: &Overview) -> Option<Problem> {

@@ -16,6 +16,13 @@ pub(crate) enum Proof {
     PeerCertificate,
 }
 
+/// Where the other side of a connection is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Host {
+    Own,
+    Other,
+}
+
 /// Why a connection is served nothing but probes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Restriction {
@@ -46,16 +53,20 @@ pub(crate) struct Arrival {
     pub(crate) listener: Listener,
     pub(crate) restriction: Option<Restriction>,
     pub(crate) may_be_peer: bool,
+    /// Whether it is from another host and has proven nothing, so that it is served only while users are enabled.
+    pub(crate) is_stranger: bool,
 }
 
 impl Arrival {
-    pub(crate) fn new(config: &NetworkConfig, serves: Serves, proof: Proof) -> Self {
+    pub(crate) fn new(config: &NetworkConfig, serves: Serves, proof: Proof, host: Host) -> Self {
         // That address is for probes and scrapers, and asks for no certificate.
         let is_http_listen = !serves.clients && !serves.peers;
+        let has_certificate = matches!(proof, Proof::ClientCertificate | Proof::PeerCertificate);
         Self {
             listener: if serves.clients { Listener::Shared } else { Listener::NotForClients },
             restriction: restriction(config, proof).filter(|_| !is_http_listen),
-            may_be_peer: serves.peers && may_be_peer(config, proof),
+            may_be_peer: serves.peers && check_peer(config, proof, host).is_ok(),
+            is_stranger: host == Host::Other && !has_certificate && !config.is_insecure,
         }
     }
 
@@ -76,6 +87,15 @@ pub(crate) enum Refusal {
     NotListed(Protocol),
     #[error("{} needs a loopback address without a proxy, users, or --protocols {}", .0.title(), .0.label())]
     NeedsUsers(Protocol),
+    #[error("{}", kv_store::api::RequestError::other_host().message)]
+    OtherHost,
+}
+
+impl Refusal {
+    /// Whether the connection would be served if users were enabled.
+    pub(crate) const fn is_for_lack_of_users(self) -> bool {
+        matches!(self, Self::NeedsUsers(_) | Self::OtherHost)
+    }
 }
 
 /// Decides whether a connection may use the protocol of a gateway.
@@ -85,17 +105,24 @@ pub(super) fn check(
     listed: Option<Protocols>,
     has_users: bool,
 ) -> Result<(), Refusal> {
+    let as_stranger = if arrival.is_stranger && !has_users { Err(Refusal::OtherHost) } else { Ok(()) };
+
     match (arrival.listener, arrival.restriction) {
         (Listener::NotForClients, _) => Err(Refusal::WrongAddress(protocol)),
         (_, Some(restriction)) => Err(Refusal::Restricted(restriction)),
-        (Listener::Dedicated | Listener::Sentinel, None) => Ok(()),
-        (Listener::Shared, None) => check_shared_port(protocol, listed, has_users),
+        // A sentinel has no data. Like `status`, it names the members to anyone.
+        (Listener::Sentinel, None) => Ok(()),
+        (Listener::Dedicated, None) => as_stranger,
+        (Listener::Shared, None) => match check_shared_port(protocol, listed, has_users) {
+            unlisted @ Err(Refusal::NotListed(_)) => unlisted,
+            verdict => as_stranger.and(verdict),
+        },
     }
 }
 
 /// Whether a connection is served only while users are enabled.
 pub(crate) fn needs_users(protocol: Protocol, arrival: Arrival, listed: Option<Protocols>) -> bool {
-    check(protocol, arrival, listed, false) == Err(Refusal::NeedsUsers(protocol))
+    check(protocol, arrival, listed, false).is_err_and(Refusal::is_for_lack_of_users)
 }
 
 /// Decides whether the shared port serves a protocol. An upgrade must not open a cluster to browsers and scanners, so a
@@ -116,14 +143,19 @@ pub(crate) fn check_shared_port(protocol: Protocol, listed: Option<Protocols>, h
 }
 
 /// Decides about the role that a native connection asks for.
-pub(crate) fn check_role(config: &NetworkConfig, proof: Proof, role: &Role) -> Result<(), HandshakeRefusal> {
+pub(crate) fn check_role(
+    config: &NetworkConfig,
+    proof: Proof,
+    host: Host,
+    role: &Role,
+) -> Result<(), HandshakeRefusal> {
     let as_client = match (proof, restriction(config, proof)) {
         (Proof::PeerCertificate, _) => Err(HandshakeRefusal::ClientsNotServedHere),
         (_, None) => Ok(()),
         (Proof::Plaintext, Some(_)) => Err(HandshakeRefusal::TlsRequired),
         (Proof::Anonymous | Proof::ClientCertificate, Some(_)) => Err(HandshakeRefusal::CertificateRequired),
     };
-    let as_peer = if may_be_peer(config, proof) { Ok(()) } else { Err(HandshakeRefusal::PeerCertificateRequired) };
+    let as_peer = check_peer(config, proof, host);
     match role {
         Role::Client => as_client,
         Role::Peer(_) => as_peer,
@@ -132,11 +164,19 @@ pub(crate) fn check_role(config: &NetworkConfig, proof: Proof, role: &Role) -> R
 }
 
 /// What a peer forwards or relays is not checked again, so no client's certificate will do.
-pub(crate) fn may_be_peer(config: &NetworkConfig, proof: Proof) -> bool {
+pub(crate) fn check_peer(config: &NetworkConfig, proof: Proof, host: Host) -> Result<(), HandshakeRefusal> {
     match proof {
-        Proof::PeerCertificate => true,
-        Proof::Plaintext => config.peer_tls < TlsMode::Require,
-        Proof::Anonymous | Proof::ClientCertificate => false,
+        Proof::PeerCertificate => Ok(()),
+        Proof::Plaintext if config.peer_tls < TlsMode::Require => {
+            if host == Host::Own || config.trusts_any_peer() {
+                Ok(())
+            } else {
+                Err(HandshakeRefusal::OtherHost)
+            }
+        }
+        Proof::Plaintext | Proof::Anonymous | Proof::ClientCertificate => {
+            Err(HandshakeRefusal::PeerCertificateRequired)
+        }
     }
 }
 
@@ -162,15 +202,16 @@ mod tests {
         let config =
             NetworkConfig { client_tls: mode, peer_tls: mode, requires_client_certificate, ..NetworkConfig::default() };
         let all = [Plaintext, Anonymous, ClientCertificate, PeerCertificate];
-        all.into_iter().filter(|proof| check_role(&config, *proof, role).is_ok()).collect()
+        all.into_iter().filter(|proof| check_role(&config, *proof, Host::Own, role).is_ok()).collect()
     }
 
     #[test]
     fn every_gateway_is_admitted_by_the_same_rule() {
-        let at = |listener| Arrival { listener, restriction: None, may_be_peer: false };
+        let at = |listener| Arrival { listener, restriction: None, may_be_peer: false, is_stranger: false };
         let none = Some(Protocols { view: false, etcd: false, kv: false, redis: false });
         let all = Some(Protocols::ALL);
         let plaintext = Arrival { restriction: Some(Restriction::Plaintext), ..at(Listener::Dedicated) };
+        let stranger = |listener| Arrival { is_stranger: true, ..at(listener) };
         for protocol in [Protocol::Etcd, Protocol::Redis, Protocol::Kv, Protocol::View] {
             for (arrival, listed, has_users, expected) in [
                 (at(Listener::Shared), all, false, Ok(())),
@@ -179,10 +220,35 @@ mod tests {
                 (at(Listener::Shared), none, true, Err(Refusal::NotListed(protocol))),
                 (at(Listener::Dedicated), none, false, Ok(())),
                 (at(Listener::NotForClients), all, true, Err(Refusal::WrongAddress(protocol))),
+                (stranger(Listener::Shared), all, false, Err(Refusal::OtherHost)),
+                (stranger(Listener::Shared), None, false, Err(Refusal::OtherHost)),
+                (stranger(Listener::Dedicated), all, false, Err(Refusal::OtherHost)),
+                (stranger(Listener::Shared), None, true, Ok(())),
+                (stranger(Listener::Dedicated), none, true, Ok(())),
                 (plaintext, all, true, Err(Refusal::Restricted(Restriction::Plaintext))),
             ] {
                 assert_eq!(check(protocol, arrival, listed, has_users), expected, "{arrival:?} {listed:?}");
             }
+        }
+    }
+
+    #[test]
+    fn another_host_needs_a_certificate_or_the_consent_of_the_operator() {
+        let closed = NetworkConfig::default();
+        let insecure = NetworkConfig { is_insecure: true, ..closed.clone() };
+        let with_passwords = NetworkConfig { allows_plaintext_passwords: true, ..closed.clone() };
+
+        for (config, proof, host, may_be_peer, is_stranger) in [
+            (&closed, Plaintext, Host::Own, true, false),
+            (&closed, Plaintext, Host::Other, false, true),
+            (&closed, Anonymous, Host::Other, false, true),
+            (&closed, ClientCertificate, Host::Other, false, false),
+            (&closed, PeerCertificate, Host::Other, true, false),
+            (&with_passwords, Plaintext, Host::Other, true, true),
+            (&insecure, Plaintext, Host::Other, true, false),
+        ] {
+            let arrival = Arrival::new(config, Serves { clients: true, peers: true }, proof, host);
+            assert_eq!((arrival.may_be_peer, arrival.is_stranger), (may_be_peer, is_stranger), "{proof:?} {host:?}");
         }
     }
 

@@ -8,6 +8,7 @@ use kv_service::{ClientService, KvMachine, Observed, Observer};
 use kv_store::auth::Auth;
 use raft_core::{Configuration, Instant, Member, NodeId};
 use raft_node::Handle;
+use tokio::sync::watch;
 
 /// The members are published this often, and with each new leader. Users are published before their change is acknowledged.
 const REFRESH_INTERVAL: Duration = Duration::from_millis(100);
@@ -20,6 +21,9 @@ pub(crate) struct Cluster {
     node: OnceLock<(NodeHandle, String)>,
     auth: RwLock<Auth>,
     members: RwLock<Arc<Members>>,
+    /// Whether users are enabled, for those who wait for a change.
+    has_users: watch::Sender<bool>,
+    is_removed: watch::Sender<bool>,
 }
 
 #[derive(Debug, Default)]
@@ -53,6 +57,21 @@ impl Cluster {
         self.auth().is_enabled()
     }
 
+    /// Returns when users were enabled, and are no longer.
+    pub(crate) async fn users_disabled(&self) {
+        turned(&self.has_users, false).await;
+    }
+
+    pub(crate) async fn not_removed(&self) {
+        // This holds the sender.
+        let _ = self.is_removed.subscribe().wait_for(|is_removed| !is_removed).await;
+    }
+
+    /// Returns when this node was not removed, and now is.
+    pub(crate) async fn removal(&self) {
+        turned(&self.is_removed, true).await;
+    }
+
     pub(crate) fn members(&self) -> Arc<Members> {
         Arc::clone(&self.members.read().unwrap_or_else(PoisonError::into_inner))
     }
@@ -60,6 +79,18 @@ impl Cluster {
     pub(super) fn publisher(self: &Arc<Self>) -> Box<dyn Observer> {
         Box::new(Publisher { cluster: Arc::downgrade(self), ..Publisher::default() })
     }
+}
+
+async fn turned(switch: &watch::Sender<bool>, to: bool) {
+    let mut switch = switch.subscribe();
+    // The caller holds the sender.
+    let _ = switch.wait_for(|is_on| *is_on != to).await;
+    let _ = switch.wait_for(|is_on| *is_on == to).await;
+}
+
+/// Wakes those who wait only if the value is new: there may be one for each connection.
+fn turn(switch: &watch::Sender<bool>, to: bool) {
+    switch.send_if_modified(|is_on| std::mem::replace(is_on, to) != to);
 }
 
 #[derive(Debug, Default)]
@@ -79,6 +110,7 @@ impl Observer for Publisher {
         if has_other_users && let Some(cluster) = self.cluster.upgrade() {
             self.auth_hash = auth.hash();
             *cluster.auth.write().unwrap_or_else(PoisonError::into_inner) = auth.clone();
+            turn(&cluster.has_users, auth.is_enabled());
         }
 
         let is_due = now >= self.next_refresh || replica.leader() != self.leader;
@@ -86,6 +118,7 @@ impl Observer for Publisher {
             self.next_refresh = now.after(REFRESH_INTERVAL);
             self.leader = replica.leader();
             *cluster.members.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(members_of(replica));
+            turn(&cluster.is_removed, replica.is_removed());
         }
     }
 }

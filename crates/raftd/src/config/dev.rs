@@ -16,6 +16,7 @@ pub(super) fn defaults(given: &Values, temporary_dir: &Path) -> Values {
         (TABLE.data_dir.name, temporary_dir.into()),
         (TABLE.listen.name, "127.0.0.1:7001".into()),
         (TABLE.protocols.name, PROTOCOLS.into()),
+        (TABLE.insecure.name, "true".into()),
         (TABLE.log_filter.name, "warn".into()),
     ];
 

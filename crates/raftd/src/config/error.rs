@@ -58,6 +58,15 @@ pub enum ConfigError {
     /// `--cluster` and `--join` exclude each other.
     #[error("--cluster forms a new cluster and --join enters an existing one; use only one of them")]
     ClusterAndJoin,
+    /// Any host could act as a peer.
+    #[error(
+        "anyone who can reach {listen} could act as a peer, and read and write everything; create certificates with \
+         `raftd init`, or on a private network set --insecure"
+    )]
+    OpenToPeers {
+        /// The address for peers.
+        listen: String,
+    },
     /// `RUST_LOG` is invalid.
     #[error("invalid RUST_LOG=\"{value}\": expected a filter such as debug or info,raft_node=trace")]
     LogFilter {

@@ -16,6 +16,7 @@ pub(crate) struct NetworkConfig {
     pub(crate) client_files: Option<Files>,
     pub(crate) client_tls: TlsMode,
     pub(crate) requires_client_certificate: bool,
+    pub(crate) names_users_by_certificate: bool,
     pub(crate) peer_files: Option<Files>,
     pub(crate) peer_names: Vec<String>,
     pub(crate) peer_tls: TlsMode,
@@ -29,6 +30,7 @@ pub(crate) struct NetworkConfig {
     pub(crate) redis_listen: Option<HostPort>,
     pub(crate) sentinel_listen: Option<HostPort>,
     pub(crate) allows_plaintext_passwords: bool,
+    pub(crate) is_insecure: bool,
     /// `None`: all of them while users are enabled. That is the default unless only loopback addresses are served.
     pub(crate) protocols: Option<Protocols>,
     /// In lower case.
@@ -56,6 +58,11 @@ impl Protocols {
 }
 
 impl NetworkConfig {
+    /// Whether the operator vouches for all hosts that can reach the address for peers.
+    pub(crate) const fn trusts_any_peer(&self) -> bool {
+        self.is_insecure || self.allows_plaintext_passwords
+    }
+
     /// Listens on one of the addresses. `[::]` includes IPv4, unless `0.0.0.0` has the same port. May block on a name server.
     pub(crate) fn listen(&self, address: &HostPort) -> std::io::Result<std::net::TcpListener> {
         if address.is_wildcard() && address.is_ipv6() && self.ipv4_wildcard_ports.contains(&address.port()) {
@@ -81,6 +88,7 @@ impl NetworkConfig {
             client_tls: settings.client_tls.unwrap_or(default_mode(&client_files)),
             client_files,
             requires_client_certificate: settings.client_cert_auth.unwrap_or(settings.trusted_ca_file.is_some()),
+            names_users_by_certificate: settings.client_cert_users.unwrap_or(true),
             peer_tls: settings.peer_tls.unwrap_or(default_mode(&peer_files)),
             peer_files,
             peer_names: settings.peer_cert_allowed_name.clone(),
@@ -93,6 +101,7 @@ impl NetworkConfig {
             redis_listen: settings.redis_listen.clone(),
             sentinel_listen: settings.sentinel_listen.clone(),
             allows_plaintext_passwords: settings.allow_plaintext_passwords,
+            is_insecure: settings.insecure,
             protocols: settings.protocols.as_deref().map(Protocols::of).or(is_local.then_some(Protocols::ALL)),
             allowed_hosts: settings.allowed_hosts.clone(),
             trusted_proxies: settings.trusted_proxies.clone(),
@@ -122,7 +131,7 @@ mod tests {
 
     #[test]
     fn certificates_make_tls_required_and_what_stays_open_is_a_warning() {
-        let warnings = |flags: &str| load(flags, "").unwrap().config.warnings().to_vec();
+        let warnings = |flags: &str| load(&format!("--insecure {flags}"), "").unwrap().config.warnings().to_vec();
         assert_eq!(warnings(&format!("{FOR_CLIENTS} {FOR_PEERS}")), []);
         assert!(matches!(warnings(FOR_CLIENTS)[..], [Warning::OpenToPeers { .. }]));
         assert!(matches!(
@@ -141,6 +150,28 @@ mod tests {
         assert!(matches!(allowing("")[..], [Warning::PlaintextPasswords { open_to_peers: Some(_) }]));
         assert!(matches!(allowing(FOR_PEERS)[..], [Warning::PlaintextPasswords { open_to_peers: None }]));
         assert_eq!(allowing(&format!("{FOR_CLIENTS} {FOR_PEERS}")), []);
+    }
+
+    #[test]
+    fn a_node_that_could_not_tell_its_peers_from_strangers_does_not_start() {
+        let (three, one) = ("--cluster 1=h:1,2=i:1,3=j:1", "--cluster 1=h:1");
+        for (flags, starts) in [
+            (three.to_owned(), false),
+            (one.to_owned(), false),
+            (format!("{three} {FOR_CLIENTS}"), false),
+            (format!("--join i:1 {FOR_CLIENTS}"), false),
+            (format!("{three} {FOR_CLIENTS} {FOR_PEERS} --peer-tls dial"), false),
+            (format!("{three} --peer-listen 127.0.0.1:2 --peer-also-listen h:2"), false),
+            (format!("{three} --insecure"), true),
+            (format!("{three} --allow-plaintext-passwords"), true),
+            (format!("{three} {FOR_PEERS}"), true),
+            (format!("{three} --peer-listen 127.0.0.1:2"), true),
+            (format!("{one} {FOR_CLIENTS}"), true),
+        ] {
+            let refusal = load(&flags, "").unwrap().config.check_peers().err().map(|error| error.to_string());
+            assert_eq!(refusal.is_none(), starts, "{flags}");
+            assert!(refusal.is_none_or(|text| text.contains("raftd init") && text.contains("--insecure")));
+        }
     }
 
     #[test]

@@ -28,6 +28,7 @@ pub(super) const SECTIONS: &[Section] = &[
             TABLE.advertise,
             TABLE.peer_listen,
             TABLE.advertise_peer,
+            TABLE.insecure,
         ],
     },
     Section {
@@ -86,6 +87,7 @@ pub(super) const SECTIONS: &[Section] = &[
         rows: &[
             TABLE.initial_root_password_file,
             TABLE.allow_plaintext_passwords,
+            TABLE.client_cert_users,
             TABLE.token_ttl,
             TABLE.token_ttl_fixed,
         ],

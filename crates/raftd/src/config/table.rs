@@ -204,6 +204,10 @@ settings! {
     redis_password: Option<Password> = "redis-password", PASSWORD, Optional, variable "RAFTD_REDIS_PASSWORD";
     /// On a private network: accept passwords without TLS, and allow users although peers have no TLS
     allow_plaintext_passwords: bool = "allow-plaintext-passwords", SWITCH, Optional;
+    /// On a private network: trust other hosts without proof, as peers, and as clients while there are no users
+    insecure: bool = "insecure", SWITCH, Optional;
+    /// Take the common name of a client's certificate for its user, which is the default
+    client_cert_users: Option<bool> = "client-cert-users", SWITCH, Optional;
 }
 
 pub(super) fn defaults() -> Values {

@@ -14,6 +14,7 @@ use super::network::NetworkConfig;
 use super::reader::Reader;
 use super::rules;
 use super::table::{Settings, TABLE};
+use super::tls_mode::TlsMode;
 use super::warning::{self, Warning};
 
 /// The settings of one server, which are valid together. It covers the whole server, whereas
@@ -79,6 +80,36 @@ impl Config {
             settings.cluster = Some([(settings.id, address.clone())].into());
         }
         Ok(self)
+    }
+
+    /// Checks that the node can tell its peers from strangers. Only a start needs that, so a restore never fails for it.
+    pub(crate) fn check_peers(&self) -> Result<(), ConfigError> {
+        let Self { settings, network, .. } = self;
+        let listen = settings.most_exposed_to_peers();
+        let is_safe = network.peer_tls == TlsMode::Require || listen.is_loopback();
+
+        // It refuses peers on other hosts, and is still of use to its clients there.
+        let is_alone = settings.join.is_empty() && settings.cluster.as_ref().is_none_or(|members| members.len() == 1);
+        let needs_no_peers = is_alone && network.client_files.is_some();
+
+        if is_safe || needs_no_peers || network.trusts_any_peer() {
+            return Ok(());
+        }
+        Err(self.open_to_peers())
+    }
+
+    pub(crate) fn open_to_peers(&self) -> ConfigError {
+        ConfigError::OpenToPeers { listen: self.settings.most_exposed_to_peers().to_string() }
+    }
+
+    /// Whether clients on other hosts can connect, and are served only once there are users.
+    pub(crate) fn expects_strangers(&self) -> bool {
+        let Self { settings, network, .. } = self;
+        let mut for_clients = [settings.most_exposed()].into_iter().chain(&settings.redis_listen);
+        let is_exposed = for_clients.any(|address| !address.is_loopback());
+        let needs_certificate = network.client_tls == TlsMode::Require && network.requires_client_certificate;
+
+        (is_exposed || !network.trusted_proxies.is_empty()) && !needs_certificate && !network.is_insecure
     }
 
     /// The same for a node that has another ID than its settings suggest.

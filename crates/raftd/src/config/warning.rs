@@ -148,7 +148,9 @@ fn exposure(settings: &Settings, network: &NetworkConfig) -> Vec<Warning> {
     let shared = settings.most_exposed();
     let for_redis = settings.redis_listen.as_ref().filter(|own| shared.is_loopback() && !own.is_loopback());
     let (listen, for_peers) = (for_redis.unwrap_or(shared).clone(), settings.most_exposed_to_peers());
-    let peers = (network.peer_tls < TlsMode::Require).then(|| Warning::OpenToPeers { listen: for_peers.clone() });
+    // Other hosts are refused without the operator's consent.
+    let admits_any_peer = network.peer_tls < TlsMode::Require && (network.trusts_any_peer() || for_peers.is_loopback());
+    let peers = admits_any_peer.then(|| Warning::OpenToPeers { listen: for_peers.clone() });
     let has_plaintext = network.client_tls < TlsMode::Require || peers.is_some();
     if settings.allow_plaintext_passwords && has_plaintext {
         vec![Warning::PlaintextPasswords { open_to_peers: peers.map(|_| for_peers.clone()) }]
@@ -157,8 +159,10 @@ fn exposure(settings: &Settings, network: &NetworkConfig) -> Vec<Warning> {
     } else if settings.starts_with_users() {
         // Users trust the peers on a loopback address, as they trust passwords there.
         [Warning::Unencrypted { listen }].into_iter().chain(peers.filter(|_| !for_peers.is_loopback())).collect()
-    } else {
+    } else if network.is_insecure || listen.is_loopback() {
         vec![Warning::OpenWire { listen }]
+    } else {
+        Vec::new()
     }
 }
 

@@ -174,7 +174,7 @@ fn check_request(request: &Parts, visit: &Visit, guards: &Guards) -> Result<(), 
 
 async fn status_of(refusal: Refusal, monitor: &Monitor) -> Status {
     // The cluster may have users that this node does not know yet, and clients try another node only after `Unavailable`.
-    if matches!(refusal, Refusal::NeedsUsers(_)) && !monitor.has_caught_up().await {
+    if refusal.is_for_lack_of_users() && !monitor.has_caught_up().await {
         return Status::new(Code::Unavailable, format!("this node has not caught up with a leader, and {refusal}"));
     }
     Status::new(Code::PermissionDenied, refusal.to_string())

@@ -130,7 +130,7 @@ impl Redis {
         let reaches_data = connection.arrival().listener != Listener::Sentinel;
         let lacks_root = reaches_data && self.awaits_root && !self.clients.cluster.auth().was_enabled();
         match verdict {
-            Ok(()) | Err(Refusal::NeedsUsers(_)) if lacks_root => {
+            Ok(()) | Err(Refusal::NeedsUsers(_) | Refusal::OtherHost) if lacks_root => {
                 return Err("LOADING this node is starting, or cannot set the initial root password yet; see its log");
             }
             Ok(()) => {}
@@ -155,8 +155,12 @@ impl Redis {
             Refusal::Restricted(Restriction::NoCertificate) => "ERR a client certificate is required",
             Refusal::Restricted(Restriction::TooManyConnections) => "ERR max number of clients reached",
             Refusal::NotListed(_) => "DENIED Redis is not among this node's --protocols",
-            Refusal::NeedsUsers(_) if is_starting => {
+            Refusal::NeedsUsers(_) | Refusal::OtherHost if is_starting => {
                 "LOADING this node is not ready for Redis clients; see `raftctl status`"
+            }
+            Refusal::OtherHost => {
+                "DENIED this node has no password and no users, so it serves only its own host; set --redis-password-file, or on \
+                 a private network start the nodes with --insecure"
             }
             Refusal::NeedsUsers(_) => {
                 "DENIED Redis clients need a loopback address without a proxy, users, --protocols redis, or --redis-listen"

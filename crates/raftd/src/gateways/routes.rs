@@ -95,11 +95,24 @@ impl Site for Routes {
 
     async fn wants_requests(&self, visit: &Visit) {
         // The node learns of the users only when it joins.
-        let may_make_calls =
-            matches!(self.clients.check(Protocol::Etcd, &visit.connection), Ok(()) | Err(Refusal::NeedsUsers(_)));
-        if may_make_calls {
+        let refusal = self.clients.check(Protocol::Etcd, &visit.connection).err();
+        if refusal.is_none_or(Refusal::is_for_lack_of_users) {
             self.monitor.joined().await;
+            // The monitor learns of a removal a moment later.
+            self.clients.cluster.not_removed().await;
         }
+    }
+
+    async fn dismissal(&self) {
+        self.clients.cluster.removal().await;
+    }
+
+    async fn revocation(&self, visit: &Visit) {
+        // A stream of etcd's API is admitted once, and would then serve anyone.
+        if !visit.connection.arrival().is_stranger {
+            std::future::pending::<()>().await;
+        }
+        self.clients.cluster.users_disabled().await;
     }
 
     async fn respond(

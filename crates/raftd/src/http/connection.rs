@@ -62,6 +62,12 @@ pub(crate) trait Site: Send + Sync + 'static {
     /// Returns once a client that has several servers should choose this one.
     fn wants_requests(&self, visit: &Visit) -> impl Future<Output = ()> + Send;
 
+    /// Returns when such a client should turn to its other servers, after its pending requests.
+    fn dismissal(&self) -> impl Future<Output = ()> + Send;
+
+    /// Returns when the connection may no longer be served, not even in its open streams.
+    fn revocation(&self, visit: &Visit) -> impl Future<Output = ()> + Send;
+
     fn respond(
         &self,
         request: &Parts,
@@ -90,9 +96,19 @@ pub(crate) fn limits() -> Vec<Limit> {
 
 /// Serves the requests of a connection until it ends.
 pub(crate) async fn serve<S: Site>(site: Arc<S>, http: HttpConnection) {
-    let HttpConnection { mut stream, is_http2, connection, stopping } = http;
+    let HttpConnection { stream, is_http2, connection, stopping } = http;
     let shared = Arc::new((site, Visit::new(connection, stopping), S::Session::default()));
-    let (site, visit, session) = &*shared;
+    let (site, visit, _) = &*shared;
+
+    tokio::select! {
+        biased;
+        () = site.revocation(visit) => {}
+        () = serve_requests(&shared, stream, is_http2) => {}
+    }
+}
+
+async fn serve_requests<S: Site>(shared: &Arc<(Arc<S>, Visit, S::Session)>, mut stream: Stream, is_http2: bool) {
+    let (site, visit, session) = &**shared;
     if is_http2 && !wait_to_greet(&**site, visit, &mut stream).await {
         return;
     }
@@ -102,7 +118,7 @@ pub(crate) async fn serve<S: Site>(site: Arc<S>, http: HttpConnection) {
     let respond = |request: Parts, body: RequestBody| {
         requested.notify_one();
         visit.connection.note_request();
-        let shared = Arc::clone(&shared);
+        let shared = Arc::clone(shared);
         let held_until = socket.held_until();
         async move {
             if let Some(until) = held_until {
@@ -112,7 +128,12 @@ pub(crate) async fn serve<S: Site>(site: Arc<S>, http: HttpConnection) {
             site.respond(&request, body, visit, session).await
         }
     };
-    let end = wait_for_end(&requested, visit, (!is_http2).then(|| socket.clone()));
+    let end = async {
+        tokio::select! {
+            () = wait_for_end(&requested, visit, (!is_http2).then(|| socket.clone())) => {}
+            () = site.dismissal() => {}
+        }
+    };
     let moved_bytes = || {
         // Where the system does not count acknowledgements, a download still shows in what its buffer accepts.
         let sent_bytes = socket.acknowledged_bytes().unwrap_or_else(|| socket.written_bytes());

@@ -31,7 +31,7 @@ async fn send(request: &[u8], restriction: Option<Restriction>) -> Connection {
 
 async fn send_to(listener: Listener, request: &[u8], restriction: Option<Restriction>) -> Connection {
     let (parts, handlers) = server_without_node();
-    let arrival = Arrival { listener, restriction, may_be_peer: false };
+    let arrival = Arrival { listener, restriction, may_be_peer: false, is_stranger: false };
     let ((mut stream, theirs), stopping) = (tokio::io::duplex(request.len().max(256)), CancellationToken::new());
     stream.write_all(request).await.unwrap();
     let connection = HttpConnection {

@@ -14,7 +14,7 @@ use tokio::task::JoinSet;
 
 use super::detection::Detected;
 use super::tls::Tls;
-use crate::clients::admission::{self, Proof};
+use crate::clients::admission::{self, Host, Proof};
 use crate::config::{Config, NetworkConfig};
 
 /// How long a node waits that is to join a cluster. Members of earlier releases dial at least every second and a half.
@@ -68,9 +68,11 @@ impl Listening {
     /// Reads a peer's hello, and asks the peer to come back.
     async fn read_id(self, tcp: TcpStream) -> Option<NodeId> {
         let (stream, proof) = self.secure(Stream::tcp(tcp).ok()?).await?;
+        let host = if stream.socket().is_within_host() { Host::Own } else { Host::Other };
+        let is_peer = admission::check_peer(&self.network, proof, host).is_ok();
         let mut expected = None;
         let note = |hello: &Hello, announced: &Announcement| {
-            expected = self.id_in(hello, announced).filter(|_| admission::may_be_peer(&self.network, proof));
+            expected = self.id_in(hello, announced).filter(|_| is_peer);
             Err(HandshakeRefusal::Starting)
         };
         let limits = AcceptLimits { handshake_timeout: JOINING_WAIT, max_frame_bytes: 0 };

@@ -25,7 +25,7 @@ use super::http_threads::{HttpConnection, HttpThreads};
 use super::pace::Pacer;
 use super::silence::Watched;
 use super::tls::Tls;
-use crate::clients::admission::{self, Arrival, Listener, Proof};
+use crate::clients::admission::{self, Arrival, Host, Listener, Proof};
 use crate::clients::{Connection, Protocol, Registry};
 use crate::config::{HostPort, NetworkConfig, TlsMode};
 
@@ -102,40 +102,65 @@ impl ProtocolRouter {
         }
         let dialing = self.tls.peers.clone().filter(|_| self.config.peer_tls >= TlsMode::Dial);
         network.peer_encryption = dialing.map(|context| Arc::new(context) as Arc<dyn Encryption>);
-        // With that setting, the operator vouches for all who can reach the port.
-        network.authenticates_peers =
-            self.config.peer_tls == TlsMode::Require || self.config.allows_plaintext_passwords;
         network.is_behind_proxy = !self.config.trusted_proxies.is_empty();
+        // A proxy on this host may pass on other hosts without naming them.
+        let refuses_other_hosts = !self.config.is_insecure && !network.is_behind_proxy;
+        // With plaintext passwords, the operator vouches for all who can reach the port.
+        network.authenticates_peers =
+            self.config.peer_tls == TlsMode::Require || refuses_other_hosts || self.config.allows_plaintext_passwords;
         network.router = Some(Arc::new(self));
         Ok(network)
     }
 
     /// Replaces `from` if a proxy names the client.
     async fn try_route(self: Arc<Self>, incoming: Incoming, from: &mut SocketAddr) -> io::Result<Routed> {
-        let Incoming { mut stream, serves, slots, .. } = incoming;
+        let Incoming { mut stream, serves, slots, deadline, .. } = incoming;
+        // Pools of Redis clients open connections long before their first command, also through a proxy or with TLS.
+        let detect = async |stream: &mut Stream| {
+            if serves.clients {
+                deadline.wait_for_input(stream).await?;
+            }
+            Detected::in_stream(stream).await
+        };
+
+        let mut host = if stream.socket().is_within_host() { Host::Own } else { Host::Other };
         let is_proxy = self.config.trusted_proxies.iter().any(|proxies| proxies.contains(&from.ip().to_canonical()));
-        if is_proxy && Detected::in_stream(&mut stream).await? == Detected::Proxy {
-            *from = read_proxy_header(&mut stream).await?.unwrap_or(*from);
+        let has_header = is_proxy && detect(&mut stream).await? == Detected::Proxy;
+        if has_header && let Some(client) = read_proxy_header(&mut stream).await? {
+            *from = client;
+            if !client.ip().to_canonical().is_loopback() {
+                host = Host::Other;
+            }
         }
         let from = *from;
+
         let (mut caller, mut proof) = (Caller::at(from), Proof::Plaintext);
-        // Pools open connections long before their first command, so on Redis' own port no byte is awaited without need.
         let redis_port = self.redis_port_of(&stream);
         let is_redis_port = redis_port.is_some();
-        if (!is_redis_port || self.tls.clients.is_some()) && Detected::in_stream(&mut stream).await? == Detected::Tls {
+        if (!is_redis_port || self.tls.clients.is_some()) && detect(&mut stream).await? == Detected::Tls {
             let (accepted, proven) = self.accept_tls(stream, from).await.map_err(|error| {
                 self.tls.failed_handshakes.fetch_add(1, Ordering::Relaxed);
                 io::Error::new(error.kind(), format!("TLS handshake failed: {error}"))
             })?;
+            let names_user = proven == Proof::ClientCertificate && self.config.names_users_by_certificate;
             caller.is_encrypted = true;
-            caller.user = accepted.common_name.filter(|_| proven == Proof::ClientCertificate);
+            caller.user = accepted.common_name.filter(|_| names_user);
             (stream, proof) = (accepted.stream, proven);
         }
-        let mut arrival = Arrival::new(&self.config, serves, proof);
+
+        let detected = if is_redis_port { Detected::Redis } else { detect(&mut stream).await? };
+        // A proxy for HTTP names its clients in each request, if at all.
+        if is_proxy && !has_header && matches!(detected, Detected::Http1 | Detected::Http2) {
+            host = Host::Other;
+        }
+        let mut arrival = Arrival::new(&self.config, serves, proof, host);
         arrival.listener = redis_port.unwrap_or(arrival.listener);
-        match if is_redis_port { Detected::Redis } else { Detected::in_stream(&mut stream).await? } {
+        caller.needs_users = arrival.is_stranger;
+        caller.is_on_own_host = host == Host::Own;
+
+        match detected {
             Detected::Native | Detected::Tls => {
-                let gate = self.gate(stream.socket().downgrade(), caller, arrival, proof);
+                let gate = self.gate(stream.socket().downgrade(), caller, arrival, proof, host);
                 return Ok(Routed::Native(stream, gate));
             }
             version @ (Detected::Http1 | Detected::Http2) => {
@@ -201,11 +226,11 @@ impl ProtocolRouter {
         Ok((accepted, proof))
     }
 
-    fn gate(self: Arc<Self>, socket: WeakSocket, caller: Caller, arrival: Arrival, proof: Proof) -> Gate {
+    fn gate(self: Arc<Self>, socket: WeakSocket, caller: Caller, arrival: Arrival, proof: Proof, host: Host) -> Gate {
         // Lives as long as the gate, and so as the connection.
         let mut connection = None;
         Box::new(move |role| {
-            admission::check_role(&self.config, proof, role)?;
+            admission::check_role(&self.config, proof, host, role)?;
             let protocol = if *role == Role::Client { Protocol::Native } else { Protocol::Peer };
             // Peers have shorter limits of their own.
             if let Some(socket) = socket.upgrade().filter(|_| protocol == Protocol::Native) {

@@ -140,7 +140,7 @@ fn addresses(members: &BTreeMap<NodeId, HostPort>) -> BTreeMap<NodeId, String> {
 }
 
 /// Gives an error its exit status, and the advice that fits the flags of the binary.
-pub(super) fn start_error(error: StartError) -> RunError {
+pub(super) fn start_error(error: StartError, config: &Config) -> RunError {
     match error {
         StartError::Storage(error) => error.into(),
         StartError::NoCluster => RunError::Usage(
@@ -152,6 +152,8 @@ pub(super) fn start_error(error: StartError) -> RunError {
             let id = NodeId::new(id).expect("it is the ID of this node");
             RunError::Usage(format!("--cluster: {}", Problem::SelfNotInCluster { id }))
         }
+        // Only the data directory has shown that the node is not alone.
+        StartError::OpenToPeers => config.open_to_peers().into(),
         StartError::PortUnknown { .. } => RunError::Usage(error.to_string()),
         StartError::Protocol(_)
         | StartError::MachineNotEmpty { .. }

@@ -31,6 +31,7 @@ pub(crate) struct Startup<'a> {
 impl<'a> Startup<'a> {
     /// Connects the parts of a server. The current runtime samples its metrics, and must last as long as the server.
     pub(crate) fn prepare(config: &'a Config, tls: Tls) -> Result<Self, RunError> {
+        config.check_peers()?;
         data_dir::refuse_foreign_data(config.data_dir())?;
         for warning in config.warnings() {
             warn!(node = config.id().as_u64(), "{warning}");
@@ -43,6 +44,7 @@ impl<'a> Startup<'a> {
 
         let (parts, handlers) = Parts::start(config, budget, &tls)?;
         let service = service(config, budget).with_users(initial_root, parts.clients.logged.audit_log);
+        let service = if config.expects_strangers() { service.with_strangers_expected() } else { service };
         // In this order, so that the users are published before a gateway learns that it may serve.
         let service = parts.clients.join(service);
         let service = parts.gateways.join(service);
@@ -60,7 +62,9 @@ impl<'a> Startup<'a> {
     /// meanwhile. If the future is dropped, the node stops as soon as it has recovered.
     pub(crate) async fn recover(self) -> Result<Running, RunError> {
         let Self { config, budget, service, router, parts, http_threads, http_threads_guard } = self;
-        let node_config = node_config(config, budget);
+        let mut node_config = node_config(config, budget);
+        // The router decides about clients.
+        node_config.insecure = config.network().trusts_any_peer();
         let machine = KvMachine::new().held_at(config.max_feature_level());
         let leader_priority = config.settings().leader_priority.and_then(|priority| priority.try_into().ok());
         let kept_log_bytes = config.settings().keep_log;
@@ -74,7 +78,7 @@ impl<'a> Startup<'a> {
             });
             node.inspect(|_| keep_etcd_out(&directory))
         })?;
-        let node = recovery.await.map_err(RunError::failed)?.map_err(start_error)?;
+        let node = recovery.await.map_err(RunError::failed)?.map_err(|error| start_error(error, config))?;
 
         let port = node.address().port();
         parts.clients.attach(node.handle(), config.client_address(port).to_string()).await;

@@ -166,6 +166,9 @@ impl<'a> Nodes<'a> {
             None => Command::new(&self.programs.server),
         };
         program.current_dir(&self.folder);
+        if self.hosts.is_some() && self.programs.system == System::Raftd {
+            flags.push("--insecure".to_owned());
+        }
         match &self.hosts {
             Some(hosts) => hosts.on(Host::try_from(id)?, || server.start(program, &flags)),
             None => server.start(program, &flags),

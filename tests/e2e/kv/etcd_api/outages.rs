@@ -96,6 +96,31 @@ async fn over_tls_a_member_attracts_calls_once_its_cluster_has_formed() {
     assert!(is_greeted(dial_with_tls().await).await);
 }
 
+#[tokio::test]
+async fn a_removed_member_sends_its_connected_clients_away() {
+    const GO_AWAY: u8 = 7;
+    let cluster = Cluster::start(3);
+    done(&cluster.ctl(), "set k v");
+
+    // A connection that has made a call has no time limit.
+    let caller = connect(&cluster.address(3)).await;
+    let _: RangeResponse = caller.call(Method::Range, &serializable("k")).await.unwrap();
+    let mut idle = dial(&cluster.address(3)).await;
+    idle.write_all(OPENING).await.unwrap();
+    idle.peek(1).await.unwrap();
+    done(&cluster.ctl(), "member remove 3");
+
+    let mut header = [0; 9];
+    while header[3] != GO_AWAY {
+        idle.read_exact(&mut header).await.unwrap();
+        let length = u32::from_be_bytes([0, header[0], header[1], header[2]]);
+        idle.read_exact(&mut vec![0; length as usize]).await.unwrap();
+    }
+    let gauge = r#"raftd_network_connections{protocol="etcd",transport="plaintext"}"#;
+    let open = || scrape(&cluster.address(3)).remove(gauge);
+    until(open, |open| *open == Some(0.0));
+}
+
 /// Behind a proxy, the API is served only if the cluster has users.
 #[test]
 fn a_member_that_cannot_know_of_users_yet_sends_clients_elsewhere() {

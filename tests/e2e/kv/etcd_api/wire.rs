@@ -110,7 +110,7 @@ fn the_headers_of_proxies_change_nothing() {
 
 #[test]
 fn foreign_credentials_are_ignored_without_users_and_only_a_token_needs_tls() {
-    let cluster = Cluster::start_with(1, &["--trusted-proxies", "127.0.0.1", "--protocols", "etcd"]);
+    let cluster = Cluster::start_with(1, &["--trusted-proxies", "127.0.0.1", "--protocols", "etcd", "--insecure"]);
     let with_users = secured(1);
     let login = Login { name: "alice".into(), password: format!("{SECRET}-alice") }.to_json();
     let login = post(&with_users.address(1), "/v3/auth/authenticate", &[], &login).unwrap().1;

@@ -108,6 +108,8 @@ pub struct NodeCondition {
     pub leaderless: Option<Box<Leaderless>>,
     /// The folders in its data directory that hold what it has given up.
     pub folders_set_aside: Vec<String>,
+    /// Whether it refuses the clients on other hosts, for lack of users.
+    pub refuses_other_hosts: bool,
 }
 
 /// # Status
@@ -445,6 +447,7 @@ impl NodeView {
         let condition = NodeCondition {
             not_ready: not_ready(&details),
             folders_set_aside: details.own_data.map(|data| data.folders_set_aside).unwrap_or_default(),
+            refuses_other_hosts: details.refuses_other_hosts,
             is_endpoint: endpoints.contains(&address),
             is_full: details.notes.as_ref().is_some_and(|notes| notes.is_full),
             learners: details.notes.map(|notes| notes.learners),

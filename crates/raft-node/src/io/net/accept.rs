@@ -11,16 +11,17 @@ use std::time::Duration;
 use raft_net::{AcceptLimits, Encrypting, Encryption, HandshakeRefusal, PauseDetector, Stream};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime;
-use tokio::time::{Instant, timeout_at};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 use tracing::debug;
 
 use super::client_handle::ClientSlots;
+use super::deadline::Deadline;
 use super::handshake::{Arrival, Handshake, LoopEntry};
 use super::limits::{HandshakePermits, IoLimits};
 use super::network::{Incoming, Routed, Router};
 use super::open_files::ConnectionLimits;
+use super::other_hosts;
 use crate::config::NodeConfig;
 use crate::io::logging::{Logger, Subject};
 use crate::server::caller::Caller;
@@ -62,6 +63,7 @@ impl Ports {
 
 struct Shared {
     router: Option<Arc<dyn Router>>,
+    is_insecure: bool,
     logger: Logger,
     slots: ClientSlots,
     handshake_timeout: Duration,
@@ -99,6 +101,7 @@ impl Acceptor {
             PauseDetector::start(&runtime, move || of_pauses.warn(Subject::Node, DROPPED_INPUT.to_owned()));
         let shared = Shared {
             router,
+            is_insecure: config.insecure,
             logger,
             slots: ClientSlots::new(limits.clients),
             handshake_timeout: config.limits.handshake_timeout,
@@ -197,7 +200,7 @@ fn evict_oldest_handshake(handshakes: &mut VecDeque<CancellationToken>, limit: u
 /// Routes a connection, and passes a native one to the event loop.
 async fn route(tcp: TcpStream, from: SocketAddr, serves: Serves, shared: Arc<Shared>, handshake: Handshake) {
     let ended = handshake.ended.clone();
-    let deadline = Instant::now() + shared.handshake_timeout;
+    let deadline = Deadline::after(shared.handshake_timeout);
 
     // A socket that was registered before this task ran could be ready already, and pass earlier connections that wait.
     let Ok(tcp) = tcp.into_std().and_then(TcpStream::from_std) else { return };
@@ -206,11 +209,16 @@ async fn route(tcp: TcpStream, from: SocketAddr, serves: Serves, shared: Arc<Sha
     let routing = async {
         let routed = match &shared.router {
             Some(router) => {
-                Arc::clone(router).route(Incoming { stream, from, serves, slots: shared.slots.clone() }).await
+                let incoming =
+                    Incoming { stream, from, serves, slots: shared.slots.clone(), deadline: deadline.clone() };
+                Arc::clone(router).route(incoming).await
             }
-            None => Routed::Native(stream, Box::new(move |_| Ok(Caller::at(from)))),
+            None => {
+                let verdict = other_hosts::check(&stream, shared.is_insecure);
+                Routed::Native(stream, Box::new(move |_| verdict.clone().map(|()| Caller::at(from))))
+            }
         };
-        let time_left = deadline.saturating_duration_since(Instant::now());
+        let time_left = deadline.time_left();
         match (routed, shared.entry.get()) {
             (Routed::Native(stream, gate), Some(entry)) => {
                 entry.serve(Arrival { stream, gate, serves, time_left, handshake });
@@ -226,10 +234,11 @@ async fn route(tcp: TcpStream, from: SocketAddr, serves: Serves, shared: Arc<Sha
             (Routed::Done, _) => {}
         }
     };
-    match ended.run_until_cancelled(timeout_at(deadline, routing)).await {
-        Some(Ok(())) => {}
-        Some(Err(_)) => debug!(%from, "closed a connection: no handshake within {:?}", shared.handshake_timeout),
-        None => debug!(%from, "closed a connection: its handshake was evicted for newer ones"),
+    tokio::select! {
+        biased;
+        () = routing => {}
+        () = deadline.passed() => debug!(%from, "closed a connection: no handshake within {:?}", shared.handshake_timeout),
+        () = ended.cancelled() => debug!(%from, "closed a connection: its handshake was evicted for newer ones"),
     }
 }
 

@@ -7,6 +7,8 @@ mod client_connection;
 pub(crate) mod client_handle;
 pub(crate) mod context;
 #[cfg(unix)]
+pub(crate) mod deadline;
+#[cfg(unix)]
 pub(crate) mod departure;
 #[cfg(unix)]
 pub(crate) mod dial;
@@ -23,6 +25,8 @@ pub(crate) mod listeners;
 pub(crate) mod network;
 #[cfg(unix)]
 pub(crate) mod open_files;
+#[cfg(unix)]
+pub(crate) mod other_hosts;
 #[cfg(unix)]
 mod peer_connection;
 pub(crate) mod peer_links;

@@ -7,14 +7,16 @@ use std::sync::Arc;
 use raft_net::{Encryption, HandshakeRefusal, Role, Stream};
 
 use super::client_handle::ClientSlots;
+use super::deadline::Deadline;
 use crate::server::caller::Caller;
 use crate::server::handshake_rules::Serves;
 
-/// How a node's connections are made ([`Node::start_behind`](crate::Node::start_behind)). The default is plain TCP.
+/// How a node's connections are made ([`Node::start_behind`](crate::Node::start_behind)). The default is plain TCP, which
+/// reaches other hosts only with [`NodeConfig::insecure`](crate::NodeConfig::insecure).
 #[derive(Default)]
 #[non_exhaustive]
 pub struct Network {
-    /// Receives each accepted connection first. A node with a router listens already while it recovers.
+    /// Receives each accepted connection first, and decides which hosts are served. A node with a router listens already while it recovers.
     pub router: Option<Arc<dyn Router>>,
     /// A further socket, for the router's own protocols alone.
     pub router_listener: Option<std::net::TcpListener>,
@@ -68,6 +70,8 @@ pub struct Incoming {
     pub serves: Serves,
     /// A connection that the router keeps needs one of these.
     pub slots: ClientSlots,
+    /// The time limit of its handshake.
+    pub deadline: Deadline,
 }
 
 /// What has become of a connection.

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use raft_net::{Encryption, HandshakeRefusal, MAGIC, Role};
 
 use super::network::{Gate, Incoming, Network, Routed, Router};
+use super::other_hosts;
 use crate::error::StartError;
 use crate::server::caller::Caller;
 
@@ -14,14 +15,14 @@ use crate::server::caller::Caller;
 ///
 /// # Errors
 /// If its encryption cannot accept connections.
-pub(crate) fn complete(mut network: Network) -> Result<Network, StartError> {
+pub(crate) fn complete(mut network: Network, is_insecure: bool) -> Result<Network, StartError> {
     let needs_router = network.router.is_none() && !network.is_behind_proxy;
     let Some(encryption) = network.peer_encryption.clone().filter(|_| needs_router) else { return Ok(network) };
     if !encryption.accepts_peers() {
         return Err(StartError::CannotAcceptPeers);
     }
 
-    network.router = Some(Arc::new(PeerRouter { encryption, encrypts_clients: network.encrypts_clients }));
+    network.router = Some(Arc::new(PeerRouter { encryption, encrypts_clients: network.encrypts_clients, is_insecure }));
     network.authenticates_peers = true;
     Ok(network)
 }
@@ -31,6 +32,8 @@ struct PeerRouter {
     encryption: Arc<dyn Encryption>,
     /// Otherwise the clients of a service connect without it.
     encrypts_clients: bool,
+    /// Whether those may be on other hosts.
+    is_insecure: bool,
 }
 
 impl PeerRouter {
@@ -41,13 +44,14 @@ impl PeerRouter {
             stream = accept(&*self.encryption, stream).await?;
         }
 
-        let refuses_client = is_plaintext && self.encrypts_clients;
+        let as_plain_client = match self.encrypts_clients {
+            true => Err(HandshakeRefusal::TlsRequired),
+            false => other_hosts::check(&stream, self.is_insecure),
+        };
         let gate: Gate = Box::new(move |role| match role {
             Role::Peer(_) | Role::Inquiry if is_plaintext => Err(HandshakeRefusal::PeerCertificateRequired),
-            Role::Client if refuses_client => Err(HandshakeRefusal::TlsRequired),
-            Role::Peer(_) | Role::Inquiry | Role::Client => {
-                Ok(Caller { is_encrypted: !is_plaintext, ..Caller::at(from) })
-            }
+            Role::Client if is_plaintext => as_plain_client.clone().map(|()| Caller::at(from)),
+            Role::Peer(_) | Role::Inquiry | Role::Client => Ok(Caller { is_encrypted: true, ..Caller::at(from) }),
         });
         Ok(Routed::Native(stream, gate))
     }

@@ -30,6 +30,7 @@ use super::net::dial::PeerDialer;
 use super::net::handshake::LoopEntry;
 use super::net::listeners::{Further, Listeners, with_port};
 use super::net::network::Network;
+use super::net::other_hosts::WithinHost;
 use super::net::peer_links::PeerLinkRegistry;
 use super::net::peer_router;
 use super::os_random::{draw, draw_seed};
@@ -75,7 +76,7 @@ pub(crate) fn start<M: StateMachine, S: Service<M>>(
     machine: M,
     service: S,
 ) -> Result<Started<M, S>, StartError> {
-    let network = peer_router::complete(network)?;
+    let network = peer_router::complete(network, config.insecure)?;
     let clock = MonotonicClock::start();
     let logger = Logger::new(clock, service.wording());
     let disk = FsDisk::open(&config.data_dir)?;
@@ -134,8 +135,20 @@ pub(crate) fn start<M: StateMachine, S: Service<M>>(
     let RecoveredServer { storage, snapshots, mut server, .. } =
         Server::start(settings, directory, service, randomness, clock.now())?;
 
+    // A sole member needs no peers. Any other could not reach them.
+    let members = server.replica().configuration().map_or(config.cluster.len(), |members| members.len());
+    let has_peers = members > 1 || !config.join.is_empty();
+    let knows_its_peers = has_router && network.authenticates_peers && network.peer_encryption.is_some();
+    if has_peers && bound.is_exposed && !knows_its_peers && !config.insecure {
+        return Err(StartError::OpenToPeers);
+    }
+
     let threads = Threads::start(&disk, storage, snapshots, server.replica.machine_mut(), &logger)?;
-    let encryption = network.peer_encryption.map(|encryption| acceptor.offload(encryption));
+    let encryption = match network.peer_encryption {
+        Some(encryption) => Some(acceptor.offload(encryption)),
+        None if config.insecure => None,
+        None => Some(Arc::new(WithinHost) as _),
+    };
     connect(&config, server, Io { clock, logger, disk, threads, acceptor, bound, encryption })
 }
 

@@ -128,6 +128,7 @@ impl Guard {
             | StartError::Machine(_)
             | StartError::ForeignMachine { .. }
             | StartError::CannotAcceptPeers
+            | StartError::OpenToPeers
             | StartError::Listen { .. }
             | StartError::System { .. } => Self::DataExit,
         }
@@ -155,7 +156,8 @@ impl Guard {
             | HandshakeRefusal::NotOurProtocol
             | HandshakeRefusal::TlsRequired
             | HandshakeRefusal::CertificateRequired
-            | HandshakeRefusal::PeerCertificateRequired => Self::StrangerRejection,
+            | HandshakeRefusal::PeerCertificateRequired
+            | HandshakeRefusal::OtherHost => Self::StrangerRejection,
             _ => unreachable!("{refusal:?} has no guard"),
         }
     }

@@ -143,6 +143,15 @@ impl Given {
         Ok(self.take_if_on(name)?.is_some())
     }
 
+    /// etcd makes a certificate only if it was given none.
+    pub(super) fn ignore_needless_auto_tls(&mut self) {
+        for (switch, certificate) in [("auto-tls", "cert-file"), ("peer-auto-tls", "peer-cert-file")] {
+            if self.flags.contains_key(certificate) {
+                self.ignored.extend(self.flags.remove(switch).map(|flag| flag.source));
+            }
+        }
+    }
+
     /// Fails if a flag asks for what raftd does not do.
     pub(super) fn check_refused(&self) -> Result<(), Refusal> {
         let check = |(name, flag): (&String, &Flag)| match flags::treatment(name) {

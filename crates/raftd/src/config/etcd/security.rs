@@ -42,6 +42,11 @@ fn clients(given: &mut Given, uses_tls: bool, settings: &mut Translation) -> Res
     let rows = [&TABLE.cert_file, &TABLE.key_file, &TABLE.trusted_ca_file];
     let (files, required) = (rows.map(|row| given.take(row.name)), given.take_if_on("client-cert-auth")?);
     check_scheme("listen-client-urls", "cert-file", uses_tls, &files, required.as_ref())?;
+
+    // Without that flag a certificate only opens the connection, and its name proves nothing.
+    if uses_tls && required.is_none() {
+        settings.set(&TABLE.client_cert_users, "false", "raftd etcd");
+    }
     for (row, flag) in rows.into_iter().zip(files).chain([(&TABLE.client_cert_auth, required.map(as_true))]) {
         flag.inspect(|flag| settings.copy(row, flag));
     }

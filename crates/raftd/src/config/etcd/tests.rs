@@ -98,6 +98,7 @@ fn a_data_directory_keeps_its_id_whatever_the_flags_say() {
 
 #[test]
 fn values_are_written_as_in_go_and_flags_override_variables() {
+    let https = "--listen-client-urls https://h:1 --advertise-client-urls https://h:1 --cert-file c --key-file k";
     for (line, expected) in [
         ("-data-dir a -data-dir=b --enable-v2 --max-wals 3 --experimental-new", "data-dir=b"),
         ("ETCD_DATA_DIR=a ETCD_VERSION=3 ETCD_NAME=", "data-dir=a"),
@@ -127,6 +128,8 @@ fn values_are_written_as_in_go_and_flags_override_variables() {
         ("--auto-compaction-mode revision --auto-compaction-retention 1000", "history-age=0"),
         ("--log-level FATAL --log-format json", "log-filter=error log-format=json"),
         ("--auto-tls=false --proxy off --client-cert-auth=F", "client-cert-auth="),
+        (&format!("{https} --auto-tls --trusted-ca-file a"), "client-cert-users=false"),
+        (&format!("{https} --client-cert-auth --trusted-ca-file a"), "client-cert-users= insecure=true"),
     ] {
         check(load(line), expected);
     }

@@ -14,6 +14,7 @@ use crate::config::table::TABLE;
 use crate::units::parse_duration;
 
 pub(super) fn all(mut given: Given, stored: impl FnOnce(&Path) -> Option<Stored>) -> Result<Translation, Refusal> {
+    given.ignore_needless_auto_tls();
     given.check_refused()?;
     let mut settings = Translation::default();
     let name = given.take_or("name", "default");
@@ -27,6 +28,8 @@ pub(super) fn all(mut given: Given, stored: impl FnOnce(&Path) -> Option<Stored>
     logging(&mut given, &mut settings)?;
     settings.copy(&TABLE.etcd_name, &name);
     settings.set(&TABLE.protocols, "etcd", "raftd etcd");
+    // etcd's flags say whom to serve: it listens on loopback by default, and asks other hosts only for what they require.
+    settings.set(&TABLE.insecure, "true", "raftd etcd");
     settings.set(&TABLE.etcd_metrics, "true", "raftd etcd");
     settings.set(&TABLE.exit_when_removed, "true", "raftd etcd");
     let ignored = given.finish()?;
