@@ -8,6 +8,7 @@
 //! | `login`, `basic_auth` | Who is calling, and was this password checked already? |
 //! | `requests` | Where are requests counted, audited, and logged when they are slow? |
 //! | `cluster` | Are users enabled, and who are the members? The event loop publishes it. |
+//! | `time` | What time is it for the deadlines of keys? |
 //! | `local` | How does a gateway make native requests? |
 
 pub(crate) mod admission;
@@ -18,6 +19,7 @@ pub(crate) mod login;
 mod protocol;
 mod registry;
 pub(crate) mod requests;
+mod time;
 
 use std::sync::Arc;
 
@@ -30,6 +32,7 @@ use self::login::Passwords;
 pub(crate) use self::protocol::Protocol;
 pub(crate) use self::registry::{Connection, Registry};
 use self::requests::Logged;
+pub(crate) use self::time::Time;
 use crate::config::{Config, Protocols};
 
 /// The layer below the gateways. Its clones share everything.
@@ -40,6 +43,7 @@ pub(crate) struct Clients {
     pub(crate) local: LocalClients,
     pub(crate) passwords: Arc<Passwords>,
     pub(crate) logged: Logged,
+    pub(crate) time: Arc<Time>,
     /// `--protocols`.
     pub(crate) listed: Option<Protocols>,
 }
@@ -53,9 +57,10 @@ impl Clients {
         let (local, arrivals) = LocalClients::new(address.to_string(), max_connections, config.timers());
         let cluster = Arc::<Cluster>::default();
         let logged = Logged::of(config);
+        let time = Arc::new(Time::start());
         let passwords = Arc::new(Passwords::new(config, Arc::clone(&cluster), local.clone()));
         let listed = config.network().protocols;
-        (Self { registry: Arc::default(), cluster, local, passwords, logged, listed }, arrivals)
+        (Self { registry: Arc::default(), cluster, local, passwords, logged, time, listed }, arrivals)
     }
 
     /// Lets the node's service log slow requests, list these connections, and publish its cluster here.

@@ -92,7 +92,7 @@ impl Monitor {
             sampler: Sampler::new(Sample::from(Err(Missing::Recovering))),
             system: System::start(config.data_dir())?,
             memory: MemoryWatch::new(config, budget),
-            clocks: Clocks::new(config, tls),
+            clocks: Clocks::new(config, tls, Arc::clone(&clients.time)),
             clients: clients.clone(),
             tls: tls.clone(),
             gateways,
@@ -104,8 +104,8 @@ impl Monitor {
         });
         let this = Arc::clone(&monitor);
         tokio::spawn(async move {
-            let members = || this.sampler.latest().node.as_ref().map(clocks::comparable_members).unwrap_or_default();
-            this.clocks.run(members).await;
+            let members = || this.sampler.latest().node.as_ref().ok().map(clocks::Members::of);
+            this.clocks.run(&this.clients.cluster, members).await;
         });
         Ok(monitor)
     }

@@ -186,8 +186,11 @@ impl Executor {
 
         let may_write = self.may_write_in_background();
         let server = &mut self.server;
+        if server.waiters.has_demands() {
+            server.serve_demands();
+        }
         while let Some((_, id)) = server.waiters.first_deadline().filter(|(deadline, _)| *deadline <= now) {
-            server.unblock(id, redis_resp::Reply::NullArray.into());
+            server.unblock(id, server.reply_after_timeout(id).into());
         }
         while let Some((_, id)) = server.receipts.first_deadline().filter(|(deadline, _)| *deadline <= now) {
             server.receipts.acknowledge(&mut server.db, &mut server.clients, id);
@@ -290,6 +293,13 @@ impl Executor {
 
     fn may_write_in_background(&self) -> bool {
         !self.batches.is_full() && !self.is_log_behind() && !self.server.db.is_disk_full
+    }
+
+    /// Whether a client waits for an [`Event::Replicas`].
+    #[doc(hidden)]
+    #[must_use]
+    pub fn awaits_replicas(&self) -> bool {
+        self.server.waiters.has_demands()
     }
 
     /// How long a majority took to confirm the latest commit or read.

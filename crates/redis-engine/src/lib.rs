@@ -24,6 +24,7 @@
 //! | `activity`, `reports`, `counters` | what clients have done: for metrics, the slow log, the audit log and `INFO` |
 //! | `args`, `error`, `glob`, `limits`, `time_limit`, `environment` | what all of them use |
 //! | `topology`, `declined` | the addresses that Sentinel names; what takes the place of commands such as `BGSAVE` |
+//! | `replicas` | how many members have the writes of a connection, for `WAIT` |
 //! | `long_double` | the arithmetic of `INCRBYFLOAT` |
 //! | `inspect` | reading a copy of the map for the data browser |
 //! | `bench` | an executor whose log commits at once, for tests |
@@ -53,6 +54,7 @@ mod long_double;
 mod memory;
 mod proofs;
 mod receipts;
+mod replicas;
 mod reports;
 mod requests;
 mod resending;
@@ -80,6 +82,8 @@ pub use executor::{Actions, Executor, Statistics};
 #[doc(hidden)]
 pub use executor::{Arrival, ClientEvent, Event, Round, Setup};
 pub use limits::WINDOW_BYTES;
+#[doc(hidden)]
+pub use replicas::Replicas;
 #[doc(hidden)]
 pub use reports::{
     AuditRecord, Auditing, Finished, Outcome, Report, Reporting, RequestKind, SlowRequest, UnknownCommand, Usage,

@@ -240,6 +240,7 @@ impl Server {
             keys: wait.keys.into_iter().map(|name| Key { database: self.db.database, name }).collect(),
             kind: wait.kind,
             wakes_on_removal: wait.wakes_on_removal,
+            demand: wait.demand,
             deadline: timeout.map(|timeout| self.clock.monotonic() + timeout),
         };
         self.client().has_blocked = true;

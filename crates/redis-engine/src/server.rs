@@ -9,6 +9,7 @@ mod invalidation;
 mod monitoring;
 mod profiles;
 mod repetition;
+mod replication;
 mod shortage;
 mod signing;
 mod unknown_commands;
@@ -39,6 +40,7 @@ use crate::environment::{Appearance, ClientId, Clock, Cluster, Host, Mode, Right
 use crate::error::{DISK_FULL, Error, KEY_DENIED, OUT_OF_MEMORY, Result};
 use crate::limits::{MAX_ADDRESSED_MESSAGES, MAX_STALL};
 use crate::receipts::Receipts;
+use crate::replicas::Replicas;
 use crate::reports::{Outcome, RequestKind};
 use crate::response::Response;
 use crate::sources::Sources;
@@ -59,6 +61,7 @@ pub(crate) struct Server {
     pub(crate) settings: Settings,
     pub(crate) cluster: Cluster,
     pub(crate) topology: Topology,
+    pub(crate) replicas: Replicas,
     pub(crate) db: Db,
     /// How often keys have changed in this epoch, other than by expiry. It shows an export that a writer still runs.
     pub(crate) changes: u64,
@@ -181,6 +184,7 @@ impl Server {
             settings,
             cluster: Cluster::default(),
             topology: Topology::of(&Cluster::default(), db.draft.sealed().epoch),
+            replicas: Replicas::default(),
             db,
             changes: 0,
             now: Duration::ZERO,

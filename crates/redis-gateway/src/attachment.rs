@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use bytes::BytesMut;
 use raft_net::Socket;
-use redis_engine::{ClientId, Clock, Dispatch, Notice, Presence, Reason, Session};
+use redis_engine::{ClientId, Dispatch, Notice, Presence, Reason, Session};
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, ReadBuf};
 use tokio::time::sleep;
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raft_net::{Socket, Stream};
-use redis_engine::{ClientId, Clock, Contact, InputBudget, Presence, Reason, Session, SessionId};
+use redis_engine::{ClientId, Contact, InputBudget, Presence, Reason, Session, SessionId};
 use tokio::io::{AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;

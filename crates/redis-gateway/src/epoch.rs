@@ -16,7 +16,7 @@ use tokio::task::{JoinSet, yield_now};
 use tokio::time::{Instant, sleep_until, timeout};
 use tracing::info;
 
-use crate::clock::SystemClock;
+use crate::clock::{ExecutorClock, SystemClock};
 use crate::closed::{Closed, DISK_HAS_SPACE, EPOCH_ENDED};
 use crate::host::NodeHost;
 use crate::node::{self, Caller, Node, Route, View};
@@ -61,6 +61,8 @@ pub(crate) struct Epoch<N> {
     hold: Option<Box<dyn Send>>,
     is_handing_over: bool,
     is_stopping: bool,
+    /// Whether the node was told that a client waits for replicas.
+    awaits_replicas: bool,
     /// When the usage of connections may be passed on again.
     next_usages: Instant,
     /// What the gateway reports, and what it had counted before this epoch; `None` after its end.
@@ -102,7 +104,8 @@ impl<N: Node> Epoch<N> {
             patience: (!is_sentinel).then(|| node::patience(&**node)),
         };
         let seed = getrandom::u64().unwrap_or_default() ^ draft.sealed().epoch;
-        let mut executor = Executor::start(draft, settings.clone(), Box::new(clock), seed, setup);
+        let corrected = Box::new(ExecutorClock::new(clock, Rc::clone(node)));
+        let mut executor = Executor::start(draft, settings.clone(), corrected, seed, setup);
         executor.step(Event::ElectionTimeout(*node.election_timeout().start()));
         executor.step(Event::Host(Box::new(NodeHost { node: Rc::clone(node), closed: Arc::clone(closed) })));
         let settled = (!is_sentinel).then(|| Settled::new(executor.settled().into()));
@@ -121,6 +124,7 @@ impl<N: Node> Epoch<N> {
             hold,
             is_handing_over: false,
             is_stopping: false,
+            awaits_replicas: false,
             next_usages: clock.start,
             statistics: Some(statistics),
         })
@@ -150,6 +154,7 @@ impl<N: Node> Epoch<N> {
         self.answers = JoinSet::new();
         self.hold = None;
         self.executor.step(Event::Ended(reason));
+        self.request_replicas();
         self.report_requests();
     }
 
@@ -169,6 +174,7 @@ impl<N: Node> Epoch<N> {
             let round = self.executor.work();
             self.report_requests();
             self.carry_out(round);
+            self.request_replicas();
             self.report_statistics(self.executor.statistics());
             if self.executor.is_ready_to_hand_over() {
                 self.hold = None;
@@ -214,9 +220,17 @@ impl<N: Node> Epoch<N> {
         });
     }
 
+    fn request_replicas(&mut self) {
+        if self.awaits_replicas != self.executor.awaits_replicas() {
+            self.awaits_replicas = !self.awaits_replicas;
+            self.node.follow_replicas_closely(self.awaits_replicas);
+        }
+    }
+
     fn follow(&mut self, view: &mut watch::Receiver<View>) {
         let cluster = view.borrow_and_update().cluster.clone();
         self.executor.step(Event::Cluster(Box::new((cluster, self.node.topology()))));
+        self.executor.step(Event::Replicas(self.node.replicas()));
         let condition = self.node.condition();
         self.executor.step(Event::DiskFull(condition.is_disk_full));
 

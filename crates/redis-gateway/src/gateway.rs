@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use raft_net::Stream;
-use redis_engine::{Clock, InputBudget, Mode, Reason, Settings, Statistics, Usage};
+use redis_engine::{InputBudget, Mode, Reason, Settings, Statistics, Usage};
 use tokio::sync::mpsc;
 use tokio::task::LocalSet;
 use tokio::time::{Instant, sleep, timeout};

@@ -9,7 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use raft_net::Stream;
 use redis_engine::topology::{Entrance, Topology};
-use redis_engine::{Appearance, Cluster, Login, Mode, Process, Report, Reporting, Usage, User};
+use redis_engine::{Appearance, Cluster, Login, Mode, Process, Replicas, Report, Reporting, Usage, User};
 use redis_state::{Draft, Progress};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
@@ -79,6 +79,22 @@ pub trait Node: Send + 'static {
     #[doc(hidden)]
     fn topology(&self) -> Option<Topology> {
         None
+    }
+
+    /// What the members have on disk, if this node leads. The view is marked as changed whenever this changes.
+    #[doc(hidden)]
+    fn replicas(&self) -> Replicas {
+        Replicas::default()
+    }
+
+    /// Says whether a client waits for [`Self::replicas`] to change. Otherwise that may lag.
+    #[doc(hidden)]
+    fn follow_replicas_closely(&self, _is_wanted: bool) {}
+
+    /// The time since 1970 for the deadlines of keys, if the system's clock has just shown `wall`.
+    #[doc(hidden)]
+    fn correct_time(&self, wall: Duration) -> Duration {
+        wall
     }
 
     /// Does what a new leader must do before its first client; `None` if that fails.

@@ -11,6 +11,7 @@ mod names;
 mod password;
 mod planned;
 mod quota;
+mod replicas;
 mod sentinel;
 mod serving;
 mod sessions;

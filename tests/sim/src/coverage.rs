@@ -243,6 +243,7 @@ counts! {
     RedisMessage => "messages that reached a Redis subscriber",
     RedisInvalidation => "invalidations that reached a Redis client",
     RedisProbe => "Redis reads that were compared with the committed log",
+    RedisWrongClock => "executors on a machine whose wall clock was wrong",
     RedisLeaseRead => "Redis reads that a lease confirmed",
     RedisScript => "Lua scripts sent",
     RedisLongString => "answered operations on a Redis string in chunks",

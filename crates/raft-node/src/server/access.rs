@@ -1,6 +1,7 @@
 //! What a service may ask of its node, by name. Links, jobs and timers are not among it.
 #![cfg_attr(clippy, allow(deprecated, reason = "only this module uses the field `replica`"))]
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -241,6 +242,14 @@ impl<M: StateMachine, W> Access<'_, M, W> {
     /// The last entry that is on this server's disk.
     pub fn durable_index(&self) -> LogIndex {
         self.replica.raft().map_or(LogIndex(0), Raft::durable_index)
+    }
+
+    /// For a leader: the followers that have replied within `max_silence`, each with the last entry that is on its disk.
+    #[doc(hidden)]
+    pub fn followers_in_contact(&self, now: Instant, max_silence: Duration) -> BTreeMap<NodeId, LogIndex> {
+        let Some(raft) = self.replica.raft() else { return BTreeMap::new() };
+        let is_in_contact = |id| raft.silence_of(id, now).is_some_and(|silence| silence <= max_silence);
+        raft.matched().into_iter().filter(|(id, _)| is_in_contact(*id)).collect()
     }
 
     /// The last committed entry.

@@ -57,6 +57,8 @@ pub(crate) struct Client {
     pub(crate) requests: u64,
     /// The size of the arguments of its writes.
     pub(crate) written_bytes: u64,
+    /// The first part of the batch with its last write; 0 if it has made none in this epoch.
+    pub(crate) written_part: u64,
     /// Whether it has done something since its usage was last reported.
     pub(crate) has_new_usage: bool,
 }
@@ -113,6 +115,7 @@ impl Client {
             last_command: "NULL",
             requests: 0,
             written_bytes: 0,
+            written_part: 0,
             has_new_usage: false,
         }
     }

@@ -7,14 +7,16 @@ use bytes::Bytes;
 
 use crate::db::{Key, Kind};
 use crate::environment::ClientId;
+use crate::replicas::Demand;
 
-/// A request that is run again when one of its keys has changed.
+/// A request that is run again when one of its keys has changed, or that waits for replicas.
 #[derive(Debug)]
 pub(crate) struct Waiter {
     pub(crate) request: Vec<Bytes>,
     pub(crate) keys: Vec<Key>,
     pub(crate) kind: Kind,
     pub(crate) wakes_on_removal: bool,
+    pub(crate) demand: Option<Demand>,
     /// On the monotonic clock.
     pub(crate) deadline: Option<Duration>,
 }
@@ -26,6 +28,7 @@ pub(crate) struct Waiters {
     queues: BTreeMap<Key, BTreeMap<u64, ClientId>>,
     /// For each key, those among them that its removal wakes.
     removal_queues: BTreeMap<Key, BTreeMap<u64, ClientId>>,
+    demands: BTreeMap<ClientId, Demand>,
     deadlines: BTreeSet<(Duration, ClientId)>,
     arrivals: u64,
 }
@@ -47,6 +50,7 @@ impl Waiters {
                 self.removal_queues.entry(key.clone()).or_default().insert(self.arrivals, client);
             }
         }
+        self.demands.extend(waiter.demand.map(|demand| (client, demand)));
         self.deadlines.extend(waiter.deadline.map(|deadline| (deadline, client)));
         self.all.insert(client, (self.arrivals, waiter));
     }
@@ -61,6 +65,7 @@ impl Waiters {
                 }
             }
         }
+        self.demands.remove(&client);
         if let Some(deadline) = waiter.deadline {
             self.deadlines.remove(&(deadline, client));
         }
@@ -88,6 +93,15 @@ impl Waiters {
     /// The number of keys whose removal wakes a client.
     pub(crate) fn keys_watched_for_removal(&self) -> usize {
         self.removal_queues.len()
+    }
+
+    /// Those that wait for replicas.
+    pub(crate) fn demands(&self) -> impl Iterator<Item = (ClientId, Demand)> {
+        self.demands.iter().map(|(client, demand)| (*client, *demand))
+    }
+
+    pub(crate) fn has_demands(&self) -> bool {
+        !self.demands.is_empty()
     }
 
     pub(crate) fn first_deadline(&self) -> Option<(Duration, ClientId)> {

@@ -192,15 +192,16 @@ fn kill(server: &mut Server, args: &mut Args<'_>) -> Result {
 
 fn unblock(server: &mut Server, args: &mut Args<'_>) -> Result {
     let id = args.bytes()?;
-    let reply = match args.keyword().as_deref() {
-        None | Some("timeout") => Reply::NullArray,
-        Some("error") => Error::fixed("UNBLOCKED client unblocked via CLIENT UNBLOCK").into(),
+    let error = match args.keyword().as_deref() {
+        None | Some("timeout") => None,
+        Some("error") => Some(Error::fixed("UNBLOCKED client unblocked via CLIENT UNBLOCK")),
         Some(_) => return Err(Error::fixed("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR")),
     };
     args.end().map_err(|_| args.bad_options())?;
 
-    let blocked = server.clients.find(crate::args::integer(id)? as u64);
-    Ok(blocked.is_some_and(|id| server.unblock(id, reply.into())).into())
+    let Some(id) = server.clients.find(crate::args::integer(id)? as u64) else { return Ok(false.into()) };
+    let reply = error.map_or_else(|| server.reply_after_timeout(id), Reply::from);
+    Ok(server.unblock(id, reply.into()).into())
 }
 
 fn reply(server: &mut Server, args: &mut Args<'_>) -> Result {

@@ -8,9 +8,11 @@ use redis_resp::{Protocol, Reply, parse_integer};
 use super::client::name;
 use crate::args::{Args, timeout_in_milliseconds};
 use crate::clients::Replies;
-use crate::command::{IMMEDIATE, LEADER, LOCAL, NO_AUTH, NO_KEYS, SUBSCRIBER, data, server};
+use crate::command::{BLOCKING, IMMEDIATE, LEADER, LOCAL, NO_AUTH, NO_KEYS, SUBSCRIBER, data, server};
+use crate::db::Wait;
 use crate::environment::{Mode, Standing};
 use crate::error::{Error, Result};
+use crate::replicas::Demand;
 use crate::server::{Command, Login, Server};
 use crate::sessions::Edit;
 
@@ -22,8 +24,8 @@ pub(super) const COMMANDS: &[Command] = &[
     server("auth", -2, NO_AUTH | LEADER, NO_KEYS, auth),
     server("quit", -1, NO_AUTH | IMMEDIATE | SUBSCRIBER, NO_KEYS, quit),
     server("reset", 1, NO_AUTH | IMMEDIATE | SUBSCRIBER | LOCAL, NO_KEYS, reset),
-    server("wait", 3, 0, NO_KEYS, wait),
-    server("waitaof", 4, 0, NO_KEYS, waitaof),
+    server("wait", 3, BLOCKING, NO_KEYS, wait),
+    server("waitaof", 4, BLOCKING, NO_KEYS, waitaof),
 ];
 
 /// The user of a client that names none.
@@ -135,20 +137,28 @@ fn reset(server: &mut Server, _: &mut Args<'_>) -> Result {
     Ok(Reply::status("RESET"))
 }
 
-/// This reply waits until a majority has the writes before it on disk, and no failover can lose them then. So there is nothing
-/// more to wait for, and the answer is the number of replicas that was asked for, up to the number that there is.
 fn wait(server: &mut Server, args: &mut Args<'_>) -> Result {
-    let wanted = args.integer()?;
-    let timeout = parse_integer(args.bytes()?).ok_or(Error::fixed("ERR timeout is not an integer or out of range"))?;
-    timeout_in_milliseconds(timeout, server.db.now_ms)?;
-    let others = server.cluster.others as i64;
-    Ok(wanted.clamp((others + 1) / 2, others).into())
+    let replicas = usize::try_from(args.integer()?).unwrap_or(0);
+    await_replicas(server, args, Demand { replicas, reports_master: false })
 }
 
 fn waitaof(server: &mut Server, args: &mut Args<'_>) -> Result {
     if !matches!(args.integer()?, 0 | 1) {
         return Err(Error::fixed("ERR value is out of range, value must between 0 and 1"));
     }
-    args.clone().count()?;
-    Ok(Reply::Array(vec![Reply::Integer(1), wait(server, args)?]))
+    let replicas = args.count()?;
+    await_replicas(server, args, Demand { replicas, reports_master: true })
+}
+
+/// The reply waits for the commit of the writes before it, so a demand for no more than a majority never blocks. A transaction or a
+/// script cannot block, and gets the present count.
+fn await_replicas(server: &mut Server, args: &mut Args<'_>, demand: Demand) -> Result {
+    let timeout = parse_integer(args.bytes()?).ok_or(Error::fixed("ERR timeout is not an integer or out of range"))?;
+    let timeout = timeout_in_milliseconds(timeout, server.db.now_ms)?;
+
+    let replicas = server.replicas_of(server.sender);
+    if replicas < demand.replicas {
+        server.db.wait = Some(Wait::for_replicas(demand, timeout));
+    }
+    Ok(demand.reply(replicas))
 }

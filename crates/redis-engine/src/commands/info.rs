@@ -89,7 +89,13 @@ fn replication(server: &mut Server) -> Fields {
         Some((host, port)) => fields![role: "slave", master_host: host, master_port: port, master_link_status: "up"],
         None => fields![role: "master"],
     };
-    [role, fields![connected_slaves: 0, master_repl_offset: server.db.draft.sealed().parts]].concat()
+
+    let describe = |(index, (host, port, offset))| {
+        (format!("slave{index}").into(), format!("ip={host},port={port},state=online,offset={offset},lag=0"))
+    };
+    let replicas = Fields::from_iter(sentinel::connected_replicas(server).into_iter().enumerate().map(describe));
+    let offset = fields![master_repl_offset: server.db.draft.sealed().parts];
+    [role, fields![connected_slaves: replicas.len()], replicas, offset].concat()
 }
 
 fn about_master(server: &mut Server) -> Fields {
@@ -230,5 +236,8 @@ fn role(server: &mut Server, _: &mut Args<'_>) -> Result {
         let offset = server.db.draft.sealed().parts;
         return Ok(Reply::Array(vec!["slave".into(), host.into(), port.into(), "connected".into(), offset.into()]));
     }
-    Ok(Reply::Array(vec!["master".into(), server.db.draft.sealed().parts.into(), Reply::Array(Vec::new())]))
+
+    let replicas = sentinel::connected_replicas(server).into_iter();
+    let replicas = Reply::array(replicas.map(|(host, port, offset)| Reply::array([host, port, offset.to_string()])));
+    Ok(Reply::Array(vec!["master".into(), server.db.draft.sealed().parts.into(), replicas]))
 }

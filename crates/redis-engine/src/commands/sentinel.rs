@@ -8,7 +8,7 @@ use crate::args::Args;
 use crate::command::{LEADER, NO_AUTH, NO_KEYS, server};
 use crate::error::{Error, Result};
 use crate::server::{Command, Server};
-use crate::topology::{Entrance, Port, host_and_port};
+use crate::topology::{Entrance, Member, Port, host_and_port};
 
 /// They need no login, because libraries send none to sentinels unless they are configured to. The addresses are no secret to
 /// anybody who can reach one of them.
@@ -107,16 +107,20 @@ pub(super) fn summary(server: &Server) -> Option<String> {
     ))
 }
 
+fn is_down(server: &Server, id: u64, member: &Member) -> bool {
+    member.is_down || server.replicas.has_lost_contact_with(id)
+}
+
 /// The followers relay to the master, so their reads are as current as its own.
 fn replicas(server: &mut Server, args: &mut Args<'_>) -> Result {
     check_name(server, args)?;
     let port = entrance(server).port;
     let (master_host, master_port) = server.topology.master_address(port).map(host_and_port).unwrap_or_default();
     Ok(Reply::array(server.topology.followers(port).map(|(id, member, address)| {
-        let mut fields =
-            instance(address, address, id, if member.is_down { "s_down,slave,disconnected" } else { "slave" });
+        let is_down = is_down(server, id, member);
+        let mut fields = instance(address, address, id, if is_down { "s_down,slave,disconnected" } else { "slave" });
         fields.extend([
-            ("master-link-status", if member.is_down { "err" } else { "ok" }.to_owned()),
+            ("master-link-status", if is_down { "err" } else { "ok" }.to_owned()),
             ("master-host", master_host.clone()),
             ("master-port", master_port.clone()),
         ]);
@@ -131,13 +135,29 @@ pub(super) fn master_of_replica(server: &Server) -> Option<(String, String)> {
     server.topology.master_address(asked.port).filter(|_| is_replica).map(host_and_port)
 }
 
+/// The host, the port and the offset of each replica of this client's node. Only the leader has any.
+pub(super) fn connected_replicas(server: &Server) -> Vec<(String, String, u64)> {
+    let asked = entrance(server);
+    if asked.node != server.topology.own {
+        return Vec::new();
+    }
+
+    let epoch = server.db.draft.sealed().epoch;
+    let describe = |(id, _, address)| {
+        let progress = server.replicas.disks.get(&id)?;
+        let (host, port) = host_and_port(address);
+        Some((host, port, if progress.epoch == epoch { progress.parts } else { 0 }))
+    };
+    server.topology.followers(asked.port).filter_map(describe).collect()
+}
+
 fn sentinels(server: &mut Server, args: &mut Args<'_>) -> Result {
     check_name(server, args)?;
     let asked = entrance(server);
     let others = server.topology.members.iter().filter(|(id, _)| **id != asked.node);
     Ok(Reply::array(others.filter_map(|(id, member)| {
         let address = member.addresses.for_discovery(asked.port)?;
-        let flags = if member.is_down { "s_down,sentinel" } else { "sentinel" };
+        let flags = if is_down(server, *id, member) { "s_down,sentinel" } else { "sentinel" };
         Some(Reply::map(instance(address, address, *id, flags)))
     })))
 }

@@ -7,6 +7,7 @@ use redis_resp::Reply;
 
 use super::layout::Kind;
 use crate::environment::ClientId;
+use crate::replicas::Demand;
 
 /// A key with its database.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -53,11 +54,17 @@ pub(crate) struct Wait {
     pub(crate) request: Option<Vec<Bytes>>,
     /// Whether it is also run again when a key is deleted or replaced, to report that.
     pub(crate) wakes_on_removal: bool,
+    /// Present if it waits for replicas, and for no key.
+    pub(crate) demand: Option<Demand>,
 }
 
 impl Wait {
     pub(crate) fn new(keys: &[Bytes], kind: Kind, timeout: Option<Duration>) -> Self {
-        Self { keys: keys.to_vec(), kind, timeout, request: None, wakes_on_removal: false }
+        Self { keys: keys.to_vec(), kind, timeout, request: None, wakes_on_removal: false, demand: None }
+    }
+
+    pub(crate) fn for_replicas(demand: Demand, timeout: Option<Duration>) -> Self {
+        Self { demand: Some(demand), ..Self::new(&[], Kind::String, timeout) }
     }
 }
 

@@ -10,6 +10,7 @@ use super::Executor;
 use crate::batches::Request;
 use crate::closures::Reason;
 use crate::environment::{Appearance, ClientId, Cluster, Host, Mode, Peer, User};
+use crate::replicas::Replicas;
 use crate::reports::Reporting;
 use crate::sessions::Ticket;
 use crate::topology::{Entrance, Topology};
@@ -38,6 +39,8 @@ pub enum Event {
 
     /// What the node knows about the cluster, and all addresses if it knows them.
     Cluster(Box<(Cluster, Option<Topology>)>),
+    /// What the members have on disk. See [`Executor::awaits_replicas`].
+    Replicas(Replicas),
     /// Whether the log is out of space. Then writes are refused, and only what has run is still proposed.
     DiskFull(bool),
     /// Replaces [`Settings::quota_bytes`](crate::Settings::quota_bytes), for a node that shares the quota with other data.
@@ -121,6 +124,7 @@ impl Executor {
             }
 
             Event::Cluster(knowledge) => self.follow_cluster(knowledge.0, knowledge.1),
+            Event::Replicas(replicas) => self.server.replicas = replicas,
             Event::DiskFull(is_full) => self.server.db.is_disk_full = is_full || self.is_read_only,
             Event::QuotaBytes(quota_bytes) => self.server.settings.quota_bytes = quota_bytes,
             Event::ElectionTimeout(minimum) => self.batches.proofs.set_election_timeout(minimum),

@@ -160,6 +160,9 @@ impl Executor {
         let Replay { saved, profile, replies, edits, closes, may_have_published } = replay;
         client.incoming = Incoming::resumed(ticket.saved.needed_from, saved.needed_from);
         client.has_new_usage = true;
+        // It may have written here before its link broke.
+        let db = &self.server.db;
+        client.written_part = db.draft.sealed().parts + u64::from(db.draft.open_bytes() > 0);
         client.trail = Some(SessionTrail {
             id: ticket.id,
             last_step: ticket.saved.step,

@@ -60,6 +60,7 @@ impl Server {
             if self.db.has_changed_since(mark) {
                 let changed_bytes = self.db.changed_bytes_since(mark) + job_bytes(command, &response);
                 self.clients.note_write(self.sender, changed_bytes);
+                self.client().written_part = self.db.open_part();
             }
             self.activity.keep_trail();
             self.sign_large_deletion(command, mark);

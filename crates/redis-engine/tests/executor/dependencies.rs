@@ -100,7 +100,7 @@ fn reads_of_a_changed_key_wait_for_its_commit() {
 fn what_names_no_keys_waits_for_all_writes() {
     let script = "EVAL \"return redis.call('DBSIZE')\" 0";
     let requests =
-        ["DBSIZE", "KEYS *", "SCAN 0", "RANDOMKEY", "INFO", "WAIT 1 0", "PUBLISH a b", "MULTI; DBSIZE; EXEC", script];
+        ["DBSIZE", "KEYS *", "SCAN 0", "RANDOMKEY", "INFO", "WAIT 0 0", "PUBLISH a b", "MULTI; DBSIZE; EXEC", script];
     check("SET c 3", &requests, &Awaited::Commit);
 }
 

@@ -26,6 +26,7 @@ mod monitor;
 mod overload;
 mod overload_rig;
 mod receipts;
+mod replicas;
 mod reports;
 mod scans;
 mod scripts;

@@ -7,7 +7,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use raft_net::{Socket, Stream};
-use redis_engine::{ClientId, Clock, Close, Delivery, Dispatch, WINDOW_BYTES};
+use redis_engine::{ClientId, Close, Delivery, Dispatch, WINDOW_BYTES};
 use tokio::io::{ReadHalf, WriteHalf};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;

@@ -3,11 +3,14 @@
 //! The histories of clients reveal a premature reply only if its write is then lost, which is rare. So a few keys, the *probes*, are
 //! compared with the committed log itself, where each such reply shows at once.
 
+pub(crate) mod expiry;
+
 use std::collections::BTreeMap;
 
 use redis_resp::parse_integer;
 use redis_state::layout::{Head, Region};
 
+use self::expiry::Expiry;
 use super::Verdict;
 
 /// The probes have a database to themselves, so that it can be flushed.
@@ -38,17 +41,21 @@ pub(crate) struct Since {
     version: usize,
 }
 
-/// The committed values of each probe, the oldest first.
 #[derive(Debug, Default)]
-pub(crate) struct RedisProbes(BTreeMap<Probe, Vec<Option<i64>>>);
+pub(crate) struct RedisProbes {
+    /// The committed values of each probe, the oldest first.
+    versions: BTreeMap<Probe, Vec<Option<i64>>>,
+    pub(crate) expiry: Expiry,
+}
 
 impl RedisProbes {
     fn versions(&mut self, probe: Probe) -> &mut Vec<Option<i64>> {
-        self.0.entry(probe).or_insert_with(|| vec![None])
+        self.versions.entry(probe).or_insert_with(|| vec![None])
     }
 
     /// Notes the map after a committed change.
     pub(super) fn note_committed(&mut self, map: &BTreeMap<Vec<u8>, Vec<u8>>) {
+        self.expiry.note_committed(map);
         for probe in Probe::ALL {
             let stored = map.get(&Region::Heads.key(DATABASE, probe.key().as_bytes()));
             let value = stored.and_then(|stored| Head::decode(stored)).and_then(|(_, text)| parse_integer(text));

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use raft_core::NodeId;
@@ -12,6 +12,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
+use crate::clients::Time;
 use crate::net::{Livez, PeerDialer};
 
 pub(super) const HEADER: &str = "raftd-redis";
@@ -64,6 +65,8 @@ pub(super) struct Answer {
 #[derive(Debug, Default)]
 pub(super) struct Directory {
     own: Mutex<Option<Listing>>,
+    /// The header also has the time of the deadlines, for a member that starts while too few clocks can be heard.
+    pub(super) time: OnceLock<Arc<Time>>,
     /// Whom to ask, at which address for peers.
     others: watch::Sender<BTreeMap<NodeId, String>>,
     answers: Mutex<BTreeMap<NodeId, Answer>>,
@@ -82,7 +85,12 @@ impl Directory {
 
     /// The value of [`HEADER`]. A node that still recovers sends one too, or it would look like an earlier release.
     pub(super) fn header(&self) -> String {
-        lock(&self.own).as_ref().map_or_else(|| ABSENT.to_owned(), Listing::to_header)
+        let Some(listing) = lock(&self.own).as_ref().map(Listing::to_header) else { return ABSENT.to_owned() };
+
+        match self.time.get().and_then(|time| time.confirmed()) {
+            Some(time) => format!("{listing} confirmed-time-ms={}", time.as_millis()),
+            None => listing,
+        }
     }
 
     pub(super) fn version(&self) -> u64 {

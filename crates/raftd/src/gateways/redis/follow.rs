@@ -1,23 +1,28 @@
 //! What the event loop publishes for the gateway's thread. The gateway never waits for the loop to learn it.
 
-use std::sync::atomic::{AtomicU64, Ordering};
+mod replicas;
+
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, PoisonError, RwLock, Weak};
 use std::time::Duration;
 
 use kv_service::{Observed, Observer};
-use raft_core::{Instant, NodeId};
-use redis_engine::Cluster;
+use raft_core::{Configuration, Instant, NodeId};
 use redis_engine::topology::Topology;
+use redis_engine::{Cluster, Replicas};
 use redis_gateway::{Condition, Route, View};
 use tokio::sync::watch;
 
+use self::replicas::Disks;
 use super::directory::Directory;
 use super::topology::{Knowledge, OwnPorts};
 use crate::clients;
 use crate::config::{Config, RedisQuota};
 
-/// The members' addresses are published this often. Anything else is published as soon as it changes.
+/// The members' addresses and disks are published this often. Anything else is published as soon as it changes.
 const REFRESH_INTERVAL: Duration = Duration::from_millis(250);
+/// However short the election timeout is, a follower counts as a replica through a hiccup of this length.
+const MIN_SILENCE: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
 pub(super) struct Published {
@@ -26,6 +31,9 @@ pub(super) struct Published {
     /// A sentinel answers locally, so its route never changes.
     pub(super) sentinel_view: watch::Sender<View>,
     pub(super) directory: Arc<Directory>,
+    pub(super) replicas: RwLock<Replicas>,
+    /// Whether a client waits for replicas. They are then published as soon as they change.
+    pub(super) are_replicas_awaited: AtomicBool,
     topology: RwLock<Topology>,
     quota: RedisQuota,
     /// The size of the key-value store. It is not in the view, because each write would then wake the gateway.
@@ -39,6 +47,8 @@ impl Published {
             condition: RwLock::default(),
             sentinel_view: watch::Sender::new(View { route: Route::Own { term: 0 }, ..View::default() }),
             directory: Arc::default(),
+            replicas: RwLock::default(),
+            are_replicas_awaited: AtomicBool::new(false),
             topology: RwLock::default(),
             quota,
             store_bytes: AtomicU64::new(0),
@@ -69,6 +79,7 @@ struct Facts {
     is_full: bool,
     condition: Condition,
     has_users: bool,
+    members: usize,
     directory_version: u64,
 }
 
@@ -80,6 +91,7 @@ pub(super) struct Publisher {
     ports: OwnPorts,
     /// A leader sets the password of `default` when its epoch begins, and `raftctl` may need that before any Redis client.
     has_password: bool,
+    disks: Disks,
     facts: Facts,
     next_refresh: Instant,
 }
@@ -91,8 +103,17 @@ impl Publisher {
             published,
             ports: OwnPorts::of(config),
             has_password: config.settings().has_redis_password(),
+            disks: Disks::new(config.timers().election_timeout_max.max(MIN_SILENCE)),
             facts: Facts::default(),
             next_refresh: Instant::default(),
+        }
+    }
+
+    fn publish_replicas(&mut self, now: Instant, replica: &Observed<'_>) {
+        // A deposed leader keeps what it knew, for the requests that its executor runs before it learns that.
+        if replica.leader() == Some(replica.id()) {
+            let replicas = self.disks.observe(now, replica);
+            self.published.view.send_if_modified(|_| replace(&self.published.replicas, replicas));
         }
     }
 }
@@ -117,11 +138,17 @@ impl Observer for Publisher {
                 is_leaving: replica.is_removing_itself(),
             },
             has_users: machine.store().auth().is_enabled(),
+            members: replica.configuration().map_or(0, Configuration::len),
             directory_version: self.published.directory.version(),
         };
-        if facts == self.facts && now < self.next_refresh {
+        let is_due = facts != self.facts || now >= self.next_refresh;
+        if is_due || self.published.are_replicas_awaited.load(Ordering::Relaxed) {
+            self.publish_replicas(now, replica);
+        }
+        if !is_due {
             return;
         }
+
         let Some(cluster) = self.cluster.upgrade() else { return };
         let Some(shared_address) = cluster.address() else { return };
         self.facts = facts;

@@ -3,6 +3,7 @@
 use std::cell::{OnceCell, RefCell};
 use std::io;
 use std::ops::RangeInclusive;
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
@@ -13,11 +14,12 @@ use raft_core::NodeId;
 use raft_net::Stream;
 use raft_node::Failure;
 use redis_engine::topology::Topology;
-use redis_engine::{Appearance, Login, Mode, Process, Report, Reporting, User};
+use redis_engine::{Appearance, Login, Mode, Process, Replicas, Report, Reporting, User};
 use redis_gateway::{Caller, Condition, Node, View};
+use redis_state::clocks::AgreedClock;
 use redis_state::{Draft, Progress, State};
 use tokio::sync::watch;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 use tracing::{info, warn};
 
 use super::follow::Published;
@@ -33,6 +35,10 @@ use crate::net::PeerDialer;
 const TIMEOUT: Duration = Duration::from_secs(30);
 /// The pause after a password could not be applied. Each attempt may cost a hash.
 const PASSWORD_PAUSE: Duration = Duration::from_secs(2);
+/// A leader that has not heard the clocks of a majority asks for them this often.
+const CLOCK_RETRY: Duration = Duration::from_millis(100);
+/// After so many times it goes by those that it has heard, so that a port that answers no probes does not end the service.
+const CLOCK_ATTEMPTS: u32 = 50;
 /// The gateway repeats what fails a hundred times per second, so a cause is logged again only after this time.
 const LOG_INTERVAL: Duration = Duration::from_secs(10);
 
@@ -61,6 +67,8 @@ impl RedisNode {
         peers: PeerDialer,
         password: Option<Password>,
     ) -> Self {
+        published.directory.time.get_or_init(|| Arc::clone(&clients.time));
+
         let has_lease_reads = config.settings().redis_lease_reads == Some(true);
         let answers_sentinel = config.settings().redis_sentinel_commands.unwrap_or(true);
         Self {
@@ -97,6 +105,23 @@ impl RedisNode {
             self.lease.get_or_init(|| lease);
         }
         self.lease.get()?.read(|| node.now())
+    }
+
+    /// Clocks are compared as soon as there is a link, so only a node that leads right after its start has to wait, for one probe.
+    async fn hear_clocks(&self) {
+        let time = &self.clients.time;
+        let mut agreed = time.agreed.subscribe();
+
+        for _ in 0..CLOCK_ATTEMPTS {
+            // This also renews old votes, which a pause of the whole machine may have outdated.
+            time.comparison_wanted.notify_one();
+            if timeout(CLOCK_RETRY, agreed.wait_for(AgreedClock::has_heard_majority)).await.is_ok() {
+                return;
+            }
+        }
+        warn!(
+            "cannot read the clocks of a majority, so a wrong one may expire Redis keys; check that the peer addresses answer /livez"
+        );
     }
 
     /// The gateway reacts alike to every failure, but the operator needs to know why its clients wait.
@@ -152,7 +177,26 @@ impl Node for RedisNode {
         Some(self.published.topology())
     }
 
+    fn replicas(&self) -> Replicas {
+        self.published.replicas.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    fn follow_replicas_closely(&self, is_wanted: bool) {
+        self.published.are_replicas_awaited.store(is_wanted, Ordering::Relaxed);
+
+        // An idle event loop would publish nothing before its next heartbeat.
+        if is_wanted && let Some(node) = self.handle().cloned() {
+            tokio::spawn(async move { node.with_service(|_, _| ()).await });
+        }
+    }
+
+    fn correct_time(&self, wall: Duration) -> Duration {
+        self.clients.time.correct(wall)
+    }
+
     async fn prepare_to_serve(&self) -> Option<()> {
+        self.hear_clocks().await;
+
         let Some(password) = &self.password else { return Some(()) };
         let Err(error) = password::enforce(password, &self.clients).await else { return Some(()) };
         warn!("cannot apply the Redis password; serving no Redis clients until then: {error}");

@@ -3,58 +3,60 @@
 //! Releases that know nothing of this comparison take part too, because each HTTP response has a `Date`.
 
 use std::ops::RangeInclusive;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
 use hyper::Response;
 use raft_net::Stream;
+use redis_state::clocks::Answer;
 
+use crate::clients::Time;
 use crate::net::Livez;
 
 /// The header with the wall clock, in milliseconds since 1970.
 const TIME_HEADER: &str = "raftd-time-ms";
+/// The header in which a node that serves Redis describes itself to its peers.
+const REDIS_HEADER: &str = "raftd-redis";
+/// Begins the word of that header with the time that the node has seen a majority for.
+const CONFIRMED_PREFIX: &str = "confirmed-time-ms=";
 /// A `Date` is rounded down to a second, and the server may reuse it for another.
-const MAX_DATE_LAG_MS: i64 = 2_000;
+const MAX_DATE_LAG: Duration = Duration::from_secs(2);
 
 /// Adds this node's wall clock to its response to `/livez`.
 pub(crate) fn with_time(mut response: Response<Bytes>) -> Response<Bytes> {
-    response.headers_mut().insert(TIME_HEADER, now_ms().into());
+    response.headers_mut().insert(TIME_HEADER, (Time::wall().as_millis() as u64).into());
     response
 }
 
-/// Returns how far the clock at the other end is ahead of ours, at least; `None` if it does not say.
-pub(super) async fn offset_ms(stream: Stream) -> Option<i64> {
-    let sent_ms = now_ms();
+/// Returns `None` if the other end does not say what time it is.
+pub(super) async fn ask(stream: Stream, time: &Time) -> Option<Answer> {
+    let asked_at = time.read().monotonic;
     let response = Livez::ask(stream).await?;
-    let ours = sent_ms..=now_ms();
-    let theirs = time_in(&response)?;
-    Some(gap_ms(&ours, &theirs))
+
+    Some(Answer {
+        during: asked_at..=time.read().monotonic,
+        wall: time_in(&response)?,
+        confirmed_time: confirmed_time_in(&response),
+    })
 }
 
 /// What the sender's clock may have shown when it wrote `response`.
-fn time_in(response: &Livez) -> Option<RangeInclusive<i64>> {
-    if let Some(time) = response.header(TIME_HEADER) {
-        let time_ms = time.parse().ok()?;
-        return Some(time_ms..=time_ms);
+fn time_in(response: &Livez) -> Option<RangeInclusive<Duration>> {
+    if let Some(time) = response.header(TIME_HEADER).and_then(milliseconds) {
+        return Some(time..=time);
     }
-    let date_ms = unix_ms(httpdate::parse_http_date(response.header("date")?).ok()?);
-    Some(date_ms..=date_ms + MAX_DATE_LAG_MS)
+    let date = httpdate::parse_http_date(response.header("date")?).ok()?;
+    let date = date.duration_since(SystemTime::UNIX_EPOCH).ok()?;
+    Some(date..=date + MAX_DATE_LAG)
 }
 
-/// Only the gap between the two intervals is certain. So a slow network or a paused process never looks like a wrong clock.
-fn gap_ms(ours: &RangeInclusive<i64>, theirs: &RangeInclusive<i64>) -> i64 {
-    let ahead_ms = theirs.start().saturating_sub(*ours.end()).max(0);
-    let behind_ms = ours.start().saturating_sub(*theirs.end()).max(0);
-    ahead_ms - behind_ms
+fn confirmed_time_in(response: &Livez) -> Option<Duration> {
+    let mut words = response.header(REDIS_HEADER)?.split(' ');
+    words.find_map(|word| word.strip_prefix(CONFIRMED_PREFIX)).and_then(milliseconds)
 }
 
-#[expect(clippy::disallowed_methods, reason = "the wall clock is what is measured, and no decision depends on it")]
-fn now_ms() -> i64 {
-    unix_ms(SystemTime::now())
-}
-
-fn unix_ms(time: SystemTime) -> i64 {
-    time.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_millis() as i64
+fn milliseconds(text: &str) -> Option<Duration> {
+    text.parse().ok().map(Duration::from_millis)
 }
 
 #[cfg(test)]
@@ -63,17 +65,12 @@ mod tests {
 
     #[test]
     fn the_date_stands_in_for_the_exact_time_of_an_earlier_release() {
+        let at = Duration::from_millis;
         let time_in = |response: &str| time_in(&Livez::parse(response)?);
         let head = "HTTP/1.1 200 OK\r\nDate: Thu, 01 Jan 1970 00:01:00 GMT\r\n";
-        assert_eq!(time_in(&format!("{head}\r\nok")), Some(60_000..=62_000));
-        assert_eq!(time_in(&format!("{head}raftd-time-ms: 60123\r\n\r\nok")), Some(60_123..=60_123));
+        assert_eq!(time_in(&format!("{head}\r\nok")), Some(at(60_000)..=at(62_000)));
+        assert_eq!(time_in(&format!("{head}raftd-time-ms: 60123\r\n\r\nok")), Some(at(60_123)..=at(60_123)));
         assert_eq!(time_in(&format!("{head}raftd-time-ms: 60")), None, "the response is cut off");
         assert_eq!(time_in("HTTP/1.1 200 OK\r\ndate: today\r\n\r\n"), None);
-    }
-
-    #[test]
-    fn a_slow_response_is_not_taken_for_a_wrong_clock() {
-        let offsets = [10_000, 11_900, 12_000, 9_000, i64::MIN].map(|time| gap_ms(&(10_000..=11_900), &(time..=time)));
-        assert_eq!(offsets, [0, 0, 100, -1_000, -i64::MAX]);
     }
 }

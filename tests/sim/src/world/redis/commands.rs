@@ -8,8 +8,10 @@ use redis_resp::{Reply, encode_request, parse_integer};
 use super::{NO_JOB_IS_LOST, Redis};
 use crate::checkers::Violation;
 use crate::checkers::redis_probes::Since;
+use crate::checkers::redis_probes::expiry::{self, LIFETIME};
 use crate::checkers::redis_strings::{Action, SLOTS, Ticket};
 use crate::coverage::Count;
+use crate::time::MILLIS;
 use crate::world::World;
 
 const ONLY_COMMITTED: &str = "A Redis reply shows only what is committed";
@@ -260,6 +262,11 @@ impl Redis {
                 (Role::Writer, 12..14) => self.add_probe_write(world, &mut pipeline, value),
                 // Its expiry is a write that no client has asked for.
                 (Role::Writer, 4) => pipeline.add(&["SET", "lock", "held", "PX", "200"], Call::Status),
+                (Role::Writer, 11) if world.now + LIFETIME < world.scenario.heal_at => {
+                    let key = self.random.pick(&expiry::KEYS);
+                    let lifetime_ms = (LIFETIME / MILLIS).to_string();
+                    pipeline.add(&["SET", key, &world.now.to_string(), "PX", &lifetime_ms], Call::Status);
+                }
                 (Role::Writer, 5..10) => {
                     let writes = [Action::Set(value), Action::Swap(value), Action::Increment, Action::Increment];
                     let action = if slot == 0 { Action::Set(value) } else { self.random.pick(&writes) };

@@ -3,9 +3,7 @@
 //! It has a thread of its own in production, so it goes on while its server is paused, and may learn late that the leadership has
 //! moved. Its proposals are then forwarded, and compete with those of the new leader's executor.
 
-use std::cell::Cell;
 use std::collections::BTreeMap;
-use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,14 +13,13 @@ use raft_core::{Raft, Term};
 use raft_node::Failure;
 use raft_node::testing::guards::Circumstance;
 use redis_engine::{
-    Cause, ClientEvent, ClientId, Clock, Closures, Contact, Dispatch, Event, Executor, Reason, Request, Round,
-    Settings, Setup,
+    Cause, ClientEvent, ClientId, Closures, Contact, Dispatch, Event, Executor, Reason, Request, Round, Settings, Setup,
 };
 use redis_state::{Entry, Progress};
 use tokio::sync::oneshot::{self, error::TryRecvError};
 
 use super::interruptions::Exposure;
-use super::{Downward, Redis, RedisEvent};
+use super::{Downward, NO_EARLY_EXPIRY, Redis, RedisEvent};
 use crate::checkers::false_alarms::guard_of_closure;
 use crate::coverage::Count;
 use crate::node::{Process, ProcessEvent};
@@ -36,23 +33,6 @@ const DRAIN_LIMIT: Time = 500 * MILLIS;
 const BUFFER_BYTES: usize = 4 << 20;
 /// The pause between an arrival and the turn that takes it, so that a batch may serve several clients.
 const TURN: Time = MILLIS / 5;
-
-#[derive(Debug)]
-struct SimClock {
-    now: Rc<Cell<Time>>,
-    /// The wall clock's time when the run began. Each executor has its own.
-    start: Duration,
-}
-
-impl Clock for SimClock {
-    fn wall(&self) -> Duration {
-        self.start + self.monotonic()
-    }
-
-    fn monotonic(&self) -> Duration {
-        Duration::from_nanos(self.now.get())
-    }
-}
 
 #[derive(Default)]
 pub(super) struct Gateway {
@@ -171,9 +151,13 @@ impl Gateway {
 impl Redis {
     /// Notes the role of a server, and takes its answers.
     pub(super) fn follow(&mut self, world: &mut World, node: usize, process: &Process) {
+        let replica = process.server.replica();
+        self.clocks.follow(world, node, replica.configuration());
+        let verdict = world.checkers.redis_probes().expiry.check(world.now);
+        world.require_property(NO_EARLY_EXPIRY, verdict);
+
         let gateway = self.gateways.entry(node).or_default();
         gateway.process = process.number;
-        let replica = process.server.replica();
         gateway.is_out_of_space = replica.is_out_of_space() && !replica.is_transferring();
         let known_term = replica.leader().and(replica.raft()).map(|raft| raft.term().0);
         gateway.contact.note_leader(Duration::from_nanos(world.now), known_term);
@@ -249,15 +233,7 @@ impl Redis {
         }
         let is_disk_full = gateway.is_disk_full(world);
         if gateway.begun_in.is_none() {
-            if world.now < gateway.begins_at {
-                gateway.plan_turn(world, node, gateway.begins_at);
-            } else if gateway.believed.is_some() {
-                gateway.begun_in = gateway.believed;
-                gateway.is_read_only = is_disk_full;
-                let entry = (!is_disk_full).then(|| Entry::Begin.encode());
-                let receiver = gateway.ask(world, node, entry);
-                gateway.asked.push(Asked { request: None, receiver });
-            }
+            self.propose_epoch(world, node, gateway);
             return true;
         }
         if gateway.is_read_only && !is_disk_full {
@@ -290,6 +266,9 @@ impl Redis {
         if gateway.is_read_only {
             // It cannot note its messages in the log, and another executor may have the subscriber.
             world.checkers.redis_messages.begin_anew();
+        }
+        if self.clocks.may_be_misled(node) {
+            world.checkers.redis_probes().expiry.excuse(world.now);
         }
 
         let Round { requests, dispatches, closures, .. } = epoch.executor.work();
@@ -324,6 +303,25 @@ impl Redis {
         requests.into_iter().all(|request| self.carry_out(world, node, gateway, request))
     }
 
+    /// Does so if the gateway believes that it leads, and is ready.
+    fn propose_epoch(&mut self, world: &mut World, node: usize, gateway: &mut Gateway) {
+        if world.now < gateway.begins_at {
+            return gateway.plan_turn(world, node, gateway.begins_at);
+        }
+        if gateway.believed.is_none() {
+            return;
+        }
+        if !self.clocks.hear_majority(world, node) {
+            return gateway.plan_turn(world, node, world.now + RETRY_AFTER);
+        }
+
+        gateway.begun_in = gateway.believed;
+        gateway.is_read_only = gateway.is_disk_full(world);
+        let entry = (!gateway.is_read_only).then(|| Entry::Begin.encode());
+        let receiver = gateway.ask(world, node, entry);
+        gateway.asked.push(Asked { request: None, receiver });
+    }
+
     fn dispatch(&mut self, world: &mut World, epoch: &mut Epoch, dispatches: Vec<Dispatch>) {
         let mut all = Vec::from_iter(
             dispatches.into_iter().map(|next| (next.delivery.client, Downward::Dispatch(Box::new(next)))),
@@ -346,8 +344,11 @@ impl Redis {
         let what = if is_read_only { "reads" } else { "commands" };
         world.trace.line(world.now, || format!("n{} executes Redis {what} in epoch {epoch}", node + 1));
         world.coverage.add(Count::RedisReadOnly, is_read_only.into());
-        let start = Duration::from_secs(1_700_000_000) + Duration::from_nanos(self.random.below(2 * SECONDS));
-        let clock = Box::new(SimClock { now: Rc::clone(&self.now), start });
+        if self.clocks.is_wrong(node, world.now) {
+            world.coverage.count(Count::RedisWrongClock);
+            world.trace.line(world.now, || format!("n{} has a wrong clock", node + 1));
+        }
+        let clock = self.clocks.for_executor(node, &self.now);
         let buffer_bytes = if world.scenario.load.is_some() { Settings::default().buffer_bytes } else { BUFFER_BYTES };
         let settings = Settings { has_receipts: self.plan.has_receipts, buffer_bytes, ..Settings::default() };
         let setup = Setup { is_read_only, patience: Some(Duration::from_secs(1)), ..Setup::default() };

@@ -3,6 +3,7 @@
 //! | file | what |
 //! |---|---|
 //! | `gateway` | drives a server's [`redis_engine::Executor`] as `redis-gateway` does, but with delays and losses |
+//! | `clocks` | the wall clocks, of which one may be wrong, and how servers compare them |
 //! | `clients` | connections, and the bytes on them |
 //! | `sessions` | how a connection moves from one executor to the next |
 //! | `leaving` | what becomes of the commands of a client that has timed out |
@@ -16,6 +17,7 @@
 //! a run without Redis clients makes none.
 
 mod clients;
+mod clocks;
 mod commands;
 mod crowd;
 mod gateway;
@@ -35,6 +37,7 @@ use redis_resp::Reply;
 use redis_state::Progress;
 
 use self::clients::Client;
+use self::clocks::Clocks;
 use self::crowd::Crowd;
 use self::gateway::Gateway;
 use self::leaving::Left;
@@ -47,6 +50,7 @@ use crate::scenario::{RedisPlan, Scenario};
 use crate::time::{MILLIS, Time};
 
 const LINEARIZABLE: &str = "Redis commands are linearizable";
+const NO_EARLY_EXPIRY: &str = "No Redis key expires before its time";
 const NO_JOB_IS_LOST: &str = "No job of a Redis queue is lost";
 
 /// Something that happens to Redis clients or their executors.
@@ -80,6 +84,7 @@ pub(crate) struct Redis {
     random: Random,
     /// The time, for the executors' clocks.
     now: Rc<Cell<Time>>,
+    clocks: Clocks,
     /// By machine, while its process runs.
     gateways: BTreeMap<usize, Gateway>,
     /// Proposals that were lost, by their number and with their epoch. Each turns up at the worst moment: just before the part of
@@ -107,6 +112,7 @@ impl Redis {
             plan: scenario.redis?,
             random: Random::new(scenario.seed, 51),
             now: Rc::default(),
+            clocks: Clocks::of(scenario),
             gateways: BTreeMap::new(),
             late_parts: BTreeMap::new(),
             has_handed_over: false,
@@ -180,6 +186,7 @@ impl World {
         self.with_redis(|redis, world| {
             redis.end_epoch(world, node);
             redis.gateways.remove(&node);
+            redis.clocks.forget(node);
         });
     }
 

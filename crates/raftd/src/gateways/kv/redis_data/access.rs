@@ -1,6 +1,6 @@
 //! Who is calling, and the copy of the map as that user may see it.
 
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use hyper::StatusCode;
 use hyper::header::{AUTHORIZATION, HeaderMap};
@@ -11,7 +11,7 @@ use redis_engine::inspect::{Grant, Inspector};
 use redis_state::{Draft, Progress};
 
 use crate::clients::login::LoginError;
-use crate::clients::{Clients, Cluster, basic_auth};
+use crate::clients::{Clients, Cluster, Time, basic_auth};
 use crate::gateways::kv::failure::Failure;
 
 /// What one request may see and do.
@@ -40,8 +40,7 @@ impl<'a> Access<'a> {
         });
         let verdict = reading.await.map_err(|failure| Failure::unavailable(failure.to_string()))?;
         let (readable, draft) = verdict.map_err(denied)?;
-        #[expect(clippy::disallowed_methods, reason = "the deadlines of Redis keys are times of the wall clock")]
-        let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+        let now = clients.time.correct(Time::wall());
         Ok(Self { cluster, user, identity, readable, draft, now })
     }
 
