@@ -295,6 +295,30 @@ describe('the page', NEEDS_BROWSER, () => {
       );
     });
 
+    test('forgets what root has seen when it signs out, or when its password changes', async (t) => {
+      const asRoot = (line) =>
+        cluster.raftctl(['--user', 'root', ...line.split(' ')], {
+          RAFTCTL_PASSWORD: 'password of root',
+          RAFTCTL_NEW_PASSWORD: 'new password of root',
+        });
+      const reader = await Reader.open(t, browser, new URL(cluster.url).origin);
+
+      for (const endAccess of [() => reader.click('Sign out'), () => asRoot('user passwd root')]) {
+        await reader.signIn('root', 'password of root');
+        await reader.sees('#sentence', HEALTHY);
+        await reader.write('salary', 'hunter2', '1');
+        await reader.sees('#view', /hunter2/);
+
+        await Promise.all([reader.page.waitForEvent('load'), endAccess()]);
+        await reader.sees('#login-prompt', /has users/);
+        await reader.signIn('ana', PASSWORD);
+        await reader.sees('#sentence', HEALTHY);
+        assert.doesNotMatch(await reader.text('#view'), /salary|hunter2/);
+        assert.notEqual(await reader.page.getByLabel('Value', { exact: true }).inputValue(), 'hunter2');
+        await Promise.all([reader.page.waitForEvent('load'), reader.click('Sign out')]);
+      }
+    });
+
     test('takes a corrected password while the wrong one is still being checked', async (t) => {
       const reader = await Reader.open(t, browser, new URL(cluster.url).origin);
       const isWrong = (request) => request.headers().authorization === `Basic ${btoa('ana:wrong')}`;

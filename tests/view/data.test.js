@@ -1,4 +1,4 @@
-// The data browser in Chromium, served by a real cluster. The tests share the cluster, and the last one enables users.
+// The data browser in Chromium, served by a real cluster. The tests share the cluster, and the last ones have users.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -200,5 +200,23 @@ describe('the data browser', NEEDS_BROWSER, () => {
     await reader.click('Sign out alice');
     await reader.sees('#login-prompt', /has users/);
     assert.doesNotMatch(await reader.text('#tree'), /007/);
+  });
+
+  test('nothing that root has seen or typed is left after its password has changed', async (t) => {
+    const passwords = { RAFTCTL_PASSWORD: 'pässword', RAFTCTL_NEW_PASSWORD: 'new pässword' };
+    const asRoot = (line) => cluster.raftctl(['--user', 'root', ...line.split(' ')], passwords);
+    await asRoot('set salary hunter2');
+    const reader = await open(t, 'salary');
+    await reader.signIn('root', 'pässword');
+    await reader.sees('#value', /hunter2/);
+    await reader.click('Edit');
+    await draft(reader).fill('hunter3');
+
+    await asRoot('user passwd root');
+    await reader.sees('#login-prompt', /has users/);
+    await reader.signIn('alice', 'pässword');
+    await reader.sees('#tree', /config/);
+    const left = [await reader.text('#browser'), await reader.page.locator('#draft').inputValue(), reader.page.url()];
+    assert.doesNotMatch(left.join(), /salary|hunter/);
   });
 });

@@ -40,16 +40,14 @@ const exact = (name, value, context) =>
   typeof value === 'number' && /revision|next|oldest/.test(name) ? (context?.source ?? String(value)) : value;
 
 export class Connection {
+  /** Whether the node has answered any request. */
+  wasAdmitted = false;
   /** Only in memory: the node uses no cookies. @type {string | undefined} */
   #authorization;
 
   /** @param {string} user @param {string} password */
   logIn(user, password) {
     this.#authorization = `Basic ${btoa(fromText(`${user}:${password}`))}`;
-  }
-
-  logOut() {
-    this.#authorization = undefined;
   }
 
   /** @param {string} method @param {string} target @returns {Promise<Record<string, any>>} */
@@ -81,6 +79,7 @@ export class Connection {
     }).catch(() => {
       throw new Failure(0, `${location.host} does not respond`, isWrite);
     });
+    this.wasAdmitted ||= response.ok;
     if (response.ok || (!isWrite && [304, 404].includes(response.status))) return response;
     const isJson = response.headers.get('Content-Type') === 'application/json';
     if (isJson) {

@@ -17,7 +17,7 @@ import { Level } from './tree.js';
 const POLL_MS = 400;
 
 const connection = new Connection();
-let keyspaces = new Keyspaces(connection, choose);
+const keyspaces = new Keyspaces(connection, choose);
 /** @type {Keyspace} */
 let keyspace = keyspaces.store;
 /** Until a keyspace is chosen, the page turns to the first one that has keys. */
@@ -27,7 +27,7 @@ let root = newTree();
 let found;
 /** @type {Selection | RedisSelection | undefined} */
 let selection;
-let deletion = new FolderDeletion();
+const deletion = new FolderDeletion();
 /** A key whose folders are to be opened. @type {string | undefined} */
 let reveal;
 /** @type {Failure | undefined} */
@@ -48,6 +48,7 @@ async function poll() {
       wake = () => resolve(undefined);
     });
     if (!document.hidden) await load();
+    if (failure?.status === 401 && connection.wasAdmitted) return startOver();
     draw();
     // A wrong password is not tried again.
     if (failure?.status !== 401) setTimeout(wake, found?.isSearching && !failure && !document.hidden ? 0 : POLL_MS);
@@ -151,21 +152,15 @@ function followLink(wantsEditor = false) {
   if (selection) element('title').scrollIntoView({ block: 'nearest' });
 }
 
-/** Forgets what the last user has seen. @param {string} name */
-function changeUser(name) {
-  user = name;
+/** Forgets the password, and all that its user has seen or typed. Only a new page is sure to keep nothing. */
+function startOver() {
+  // The new page may take long to load.
+  document.body.hidden = true;
   deletion.stop();
-  deletion = new FolderDeletion();
-  keyspaces = new Keyspaces(connection, choose);
-  keyspace = keyspaces.store;
-  isChosen = false;
-  root = newTree();
-  found = undefined;
   selection = undefined;
-  failure = undefined;
-  element('search', HTMLInputElement).value = '';
-  followLink();
-  refresh();
+  // The address names the selected key.
+  history.replaceState(null, '', location.pathname);
+  location.reload();
 }
 
 /** @param {string} id @param {string} event @param {() => unknown} action */
@@ -181,12 +176,11 @@ on('login', 'submit', () => {
   const [name, password] = ['user', 'password'].map((field) => String(new FormData(form).get(field)));
   connection.logIn(name, password);
   form.reset();
-  changeUser(name);
+  user = name;
+  failure = undefined;
+  refresh();
 });
-on('sign-out', 'click', () => {
-  connection.logOut();
-  changeUser('');
-});
+on('sign-out', 'click', startOver);
 on('search', 'input', () => {
   startSearch();
   refresh();

@@ -71,13 +71,14 @@ export class Feed {
 
   /** Starts a round now, and resolves when the recording has everything that happened before. */
   catchUp() {
-    for (const source of this.#all()) source.retryNow();
+    for (const source of this.all()) source.retryNow();
     this.#isHurried = true;
     this.#hurry();
     return this.next();
   }
 
-  #all() {
+  /** Every server that is polled. */
+  all() {
     return [...new Set([this.home, ...this.sources.values()])];
   }
 
@@ -85,14 +86,14 @@ export class Feed {
     const began = performance.now();
     const isStopped = (/** @type {Source} */ source) =>
       ['down', 'paused'].includes(this.#control?.processOf(source.address) ?? '');
-    const polls = this.#all().map((source) => (isStopped(source) ? undefined : source.poll()));
+    const polls = this.all().map((source) => (isStopped(source) ? undefined : source.poll()));
     await Promise.race([Promise.all([...polls, this.#pollControl()]), sleep(PATIENCE_MS)]);
 
     const recording = this.#recording;
-    recording.add(this.#all().flatMap((source) => source.take()));
+    recording.add(this.all().flatMap((source) => source.take()));
     if (recording.origin !== undefined) recording.add(this.#control?.takeFaults(recording.origin) ?? []);
-    const responsive = this.#all().filter((source) => source.respondedAt >= began);
-    for (const source of this.#all()) {
+    const responsive = this.all().filter((source) => source.respondedAt >= began);
+    for (const source of this.all()) {
       if (responsive.includes(source)) source.isSilent = false;
       // A kill or a pause explains the silence better than a gap.
       else if (!isStopped(source)) this.#reportSilence(source);

@@ -47,20 +47,38 @@ export function goLive(view) {
     feed.catchUp();
     view.refresh();
   });
+  element('sign-out').addEventListener('click', startOver);
   // The controls of another run of the cluster have another token.
   addEventListener('hashchange', () => location.reload());
-  feed.run(() => readings.update().then(() => view.refresh()));
+  feed.run(() => (hasAccessEnded(feed) ? startOver() : readings.update().then(() => view.refresh())));
+}
+
+/** Whether a server refuses a reader who has been shown something. @param {Feed} feed */
+function hasAccessEnded(feed) {
+  const sources = feed.all();
+  const wasSignedIn = sources.some((source) => source.acceptedLogin > 0);
+  // A server that does not know of the users yet responds without a login. That alone must not reload the page again and again.
+  return sources.some((source) => source.refusal && (wasSignedIn || source.header));
+}
+
+/** Forgets the password, the recording and all that was drawn from it. Only a new page is sure to keep nothing. */
+function startOver() {
+  if (document.body.hidden) return;
+  // The new page may take long to load.
+  document.body.hidden = true;
+  location.reload();
 }
 
 /** @param {Remote} remote */
 function drawLogin({ feed, nodes }) {
-  const sources = [feed.home, ...feed.sources.values()];
+  const sources = feed.all();
   const refusal = sources.find((source) => source.refusal)?.refusal;
   let prompt;
   if (refusal) prompt = nodes.logins > 0 ? `Not signed in: ${refusal.message}.` : 'This cluster has users.';
   // The form stays until a server has accepted the password, so that it keeps the focus for a correction.
   else if (sources.every((source) => source.failure?.status === 401)) prompt = 'Signing in…';
   element('login').hidden = !prompt;
+  element('sign-out').hidden = nodes.logins === 0 || Boolean(prompt);
   show('login-prompt', html`${prompt}`);
 }
 

@@ -17,6 +17,8 @@ export class Source {
   respondedAt = -Infinity;
   /** When the poll began to which it last responded. Its events up to then have been read. */
   polledAt = -Infinity;
+  /** The number of the login with which it last responded; 0 for none. */
+  acceptedLogin = 0;
   /** Whether the recording has been told that its events are missing. */
   isSilent = false;
   /** Whether its events come through the page's own server, since the browser does not reach it. */
@@ -96,6 +98,9 @@ export class Source {
     try {
       do {
         const events = await this.#fetch();
+        // Another user has signed in meanwhile, and must not get the events of the last one.
+        if (login !== this.#nodes.logins) return;
+        this.acceptedLogin = login;
         this.header = events.find((event) => event.type === 'header');
         this.#cursor = this.header?.cursor;
         this.#events.push(...events);
