@@ -89,7 +89,7 @@ pub use machine::{KvMachine, Reply};
 #[doc(hidden)]
 pub use observer::{Observed, Observer};
 #[doc(hidden)]
-pub use passwords::{DerivedKey, PasswordJob, hash_password};
+pub use passwords::{DerivedKey, HashMemory, PasswordJob, hash_password, is_no_password, no_password};
 #[doc(hidden)]
 pub use redis_lease::RedisLease;
 pub use request::{ClientRequest, Waiting};

@@ -10,7 +10,7 @@
 
 use std::fmt;
 
-use argon2::{Algorithm, Argon2, Params, Version};
+use argon2::{Algorithm, Argon2, Block, Params, Version};
 use blake2::Blake2sMac256;
 use blake2::digest::{KeyInit, Mac};
 use kv_store::Stamp;
@@ -21,6 +21,32 @@ const BCRYPT_COSTS: std::ops::Range<u32> = 4..32;
 const BCRYPT_PASSWORD_BYTES: usize = 72;
 
 const STORED_KEY_LABEL: &[u8] = b"raftd stored key";
+/// Marks the hash of [`no_password`].
+const SALT_OF_NO_PASSWORD: [u8; 16] = *b"no root password";
+
+/// glibc returns a freed allocation to the system only above a threshold, which it raises up to 32 MiB. It keeps smaller ones, and
+/// rarely uses an aligned one again. The part that no hash touches costs no memory.
+const RESERVED_BLOCKS: usize = (33 << 20) / Block::SIZE;
+
+/// The memory in which hashes are computed, one at a time. Dropping it returns it to the system.
+#[derive(Default)]
+pub struct HashMemory(Vec<Block>);
+
+impl fmt::Debug for HashMemory {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("HashMemory(..)")
+    }
+}
+
+impl HashMemory {
+    fn blocks(&mut self, count: usize) -> Result<&mut [Block], argon2::Error> {
+        let missing = count.max(RESERVED_BLOCKS).saturating_sub(self.0.len());
+        self.0.try_reserve_exact(missing).map_err(|_| argon2::Error::OutOfMemory)?;
+
+        self.0.resize(count, Block::new());
+        Ok(&mut self.0)
+    }
+}
 
 /// A password to hash. That takes too long for the event loop.
 #[derive(Debug)]
@@ -42,27 +68,32 @@ impl PasswordJob {
     /// # Errors
     /// If the cost is invalid.
     pub fn run_with(self, fresh: PasswordHash) -> Result<DerivedKey, String> {
-        let (mut hash, mut client_key) = (self.stored.unwrap_or(fresh), [0; 32]);
-        if hash.is_of_bcrypt() {
-            return derive_with_bcrypt(&self.password, hash);
-        }
-        Params::new(hash.memory_kib, hash.passes, 1, None)
-            .map(|cost| Argon2::new(Algorithm::Argon2id, Version::V0x13, cost))
-            .and_then(|argon2| argon2.hash_password_into(self.password.expose(), &hash.salt, &mut client_key))
-            .map_err(|error| format!("cannot hash the password: {error}"))?;
-        hash.stored_key = mac(&client_key, STORED_KEY_LABEL).finalize().into_bytes().into();
-        Ok(DerivedKey { hash, client_key })
+        self.derive(fresh, &mut HashMemory::default())
     }
 
     /// The same with a random salt, 19 MiB and two passes.
     ///
     /// # Errors
     /// If the system gives no random numbers.
-    pub fn run(self) -> Result<DerivedKey, String> {
-        let mut fresh = PasswordHash::default();
-        (fresh.memory_kib, fresh.passes) = (Params::DEFAULT_M_COST, Params::DEFAULT_T_COST);
-        getrandom::fill(&mut fresh.salt).map_err(|error| format!("cannot get random numbers for a salt: {error}"))?;
-        self.run_with(fresh)
+    pub fn run_in(self, memory: &mut HashMemory) -> Result<DerivedKey, String> {
+        self.derive(fresh_hash()?, memory)
+    }
+
+    fn derive(self, fresh: PasswordHash, memory: &mut HashMemory) -> Result<DerivedKey, String> {
+        let (mut hash, mut client_key) = (self.stored.unwrap_or(fresh), [0; 32]);
+        if hash.is_of_bcrypt() {
+            return derive_with_bcrypt(&self.password, hash);
+        }
+
+        let failed = |error| format!("cannot hash the password: {error}");
+        let cost = Params::new(hash.memory_kib, hash.passes, 1, None).map_err(failed)?;
+        let blocks = memory.blocks(cost.block_count()).map_err(failed)?;
+        Argon2::new(Algorithm::Argon2id, Version::V0x13, cost)
+            .hash_password_into_with_memory(self.password.expose(), &hash.salt, &mut client_key, blocks)
+            .map_err(failed)?;
+
+        hash.stored_key = mac(&client_key, STORED_KEY_LABEL).finalize().into_bytes().into();
+        Ok(DerivedKey { hash, client_key })
     }
 }
 
@@ -92,9 +123,39 @@ impl fmt::Debug for DerivedKey {
 /// Hashes a new password on this thread.
 ///
 /// # Errors
-/// As [`PasswordJob::run`].
+/// As [`PasswordJob::run_in`].
 pub fn hash_password(password: Password) -> Result<PasswordHash, String> {
-    Ok(PasswordJob { password, stored: None }.run()?.hash)
+    Ok(PasswordJob { password, stored: None }.run_in(&mut HashMemory::default())?.hash)
+}
+
+/// A hash that no password matches. It stands in for that of root where users are enabled without one.
+///
+/// # Errors
+/// If the system gives no random numbers.
+pub fn no_password() -> Result<PasswordHash, String> {
+    let mut hash = fresh_hash()?;
+    hash.salt = SALT_OF_NO_PASSWORD;
+    getrandom::fill(&mut hash.stored_key).map_err(no_random_numbers)?;
+    Ok(hash)
+}
+
+/// Whether [`no_password`] has returned this hash.
+#[must_use]
+pub fn is_no_password(hash: &PasswordHash) -> bool {
+    hash.salt == SALT_OF_NO_PASSWORD
+}
+
+/// The cost and the salt of a new password.
+fn fresh_hash() -> Result<PasswordHash, String> {
+    let mut fresh = PasswordHash::default();
+    fresh.memory_kib = Params::DEFAULT_M_COST;
+    fresh.passes = Params::DEFAULT_T_COST;
+    getrandom::fill(&mut fresh.salt).map_err(no_random_numbers)?;
+    Ok(fresh)
+}
+
+fn no_random_numbers(error: getrandom::Error) -> String {
+    format!("cannot get random numbers for a password's hash: {error}")
 }
 
 /// Whether a token was issued for the `stored` password, with this expiry.

@@ -1,6 +1,7 @@
 //! Requests for protocol events. Every user may see the protocol, only root its keys and values.
 //!
-//! They go by this node's own users: a cluster without a leader is what an operator most needs to see.
+//! They go by this node's own users: a cluster without a leader is what an operator most needs to see. A node that has left
+//! the cluster has outdated users for good, so it shows only the protocol.
 
 use kv_store::api::{RequestError, ResponseBody};
 use kv_store::auth::{Identity, Right};
@@ -9,7 +10,7 @@ use raft_view::{Detail, Event, Kind, Request};
 use crate::cluster::node_status;
 use crate::context::Context;
 use crate::request::{PendingRead, PendingRequest, Waiting};
-use crate::users::Users;
+use crate::users::{Users, has_left};
 
 /// What header and status cost, in events.
 const BASE_EFFORT: usize = 20;
@@ -35,7 +36,7 @@ pub(crate) fn reply(
     }
     let has = |right| context.store().auth().check(request.identity, right).is_ok();
     let may_write = has(Right::WriteAny);
-    if !has(Right::Root) {
+    if !has(Right::Root) || (request.identity != Identity::OWNER && has_left(context.node)) {
         wanted.detail = Detail::Protocol;
     }
     let mut events = context.node.read_events(context.now, wanted);

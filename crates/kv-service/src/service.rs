@@ -153,6 +153,14 @@ impl ClientService {
         self
     }
 
+    /// Sets where the time since 1970 comes from. Without it, tokens end by cluster time alone.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn with_wall_clock(mut self, read: fn() -> Duration) -> Self {
+        self.users.wall_clock = Some(read);
+        self
+    }
+
     /// Logs the reads and writes that take this long.
     #[doc(hidden)]
     #[must_use]
@@ -198,7 +206,7 @@ impl ClientService {
         Self { audit_log, ..self }
     }
 
-    /// Refuses to remove the user that the daemon's Redis password would create again.
+    /// Refuses the changes of users that the daemon's Redis password would undo.
     #[doc(hidden)]
     #[must_use]
     pub const fn with_redis_password(mut self) -> Self {
@@ -289,7 +297,7 @@ impl Service<KvMachine> for ClientService {
 
         let mut context = Context::new(now, node, replies);
         let callers = &mut self.users.callers;
-        request.identity = callers.sender(connection, context.store().auth(), context.cluster_time());
+        request.identity = callers.sender(connection, context.store().auth(), now);
         // Any other client could put a false address into the logs.
         if !origin.is_empty() && callers.is_relayed(connection) {
             request.origin = postcard::from_bytes(origin).ok();

@@ -8,7 +8,7 @@
 //! | `callers` | who is on a connection |
 //! | `rights` | whether a request has its right, and whether this node's users are recent enough to say |
 //! | `login`, `queue` | how passwords and tokens are verified, and in which order |
-//! | `tokens` | how long a token in use stays valid |
+//! | `tokens` | how long a token is valid |
 //! | `changes` | when users and roles may be changed; the initial password of root |
 
 mod callers;
@@ -22,6 +22,7 @@ mod tests;
 mod tokens;
 
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
+use std::time::Duration;
 
 use kv_store::SessionHeader;
 use kv_store::api::{RequestError, RequestErrorKind};
@@ -33,7 +34,7 @@ pub(crate) use self::callers::Callers;
 use self::changes::InitialRoot;
 use self::queue::{Claim, MAX_WAITING, Queue};
 use self::rights::UnappliedChanges;
-pub(crate) use self::rights::{Rights, behind, refused};
+pub(crate) use self::rights::{Rights, behind, has_left, refused};
 pub use self::tokens::TokenLife;
 use crate::context::Context;
 use crate::errors::rejection;
@@ -47,6 +48,8 @@ use kv_store::protocol::{UserCall, disguise};
 pub(crate) struct Users {
     pub(crate) callers: Callers,
     pub(crate) has_redis_password: bool,
+    /// Reads the time since 1970; `None` in a service that runs in virtual time.
+    pub(crate) wall_clock: Option<fn() -> Duration>,
     unapplied: UnappliedChanges,
     initial_root: Option<InitialRoot>,
     /// `None` in a service that no thread hashes passwords for.

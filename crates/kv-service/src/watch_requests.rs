@@ -140,7 +140,7 @@ impl WatchRequests {
             return;
         }
         let denial = |(id, filter): (RequestId, &Filter)| {
-            let identity = callers.watcher(id.connection, auth);
+            let identity = callers.watcher(id.connection, filter.format, auth);
             Some((id, auth.check(identity, Right::ReadKeys(&filter.keys)).err()?))
         };
         for (id, denial) in self.watches.started().filter_map(denial).collect::<Vec<_>>() {

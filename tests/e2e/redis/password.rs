@@ -3,12 +3,14 @@
 use std::io::{self, BufRead, BufReader, Write};
 use std::net::{TcpListener, TcpStream};
 
+use raftd_tests::http::post;
 use raftd_tests::patience::{PATIENCE, until};
 use raftd_tests::shorthand::{done, ended};
 use raftd_tests::{Cluster, Ctl, Redis};
+use serde_json::Value;
 
 use super::STEADY;
-use crate::security::users::{SECRET, basic, password_file};
+use crate::security::users::{SECRET, basic, password_file, user};
 
 /// Makes a connection on loopback count as one from another machine.
 const FROM_AFAR: &str = "PROXY TCP4 192.0.2.1 192.0.2.2 1234 7001\r\n";
@@ -70,6 +72,58 @@ fn removing_the_roles_of_the_default_user_never_makes_it_root() {
     let mut redis = Redis::ready(&cluster.address(1));
     assert_eq!(redis.ask(&format!("AUTH {SECRET}-own")), "OK");
     assert!(redis.ask("GET key").starts_with("NOPERM"));
+}
+
+#[test]
+fn no_protocol_makes_a_change_that_the_next_leader_would_undo() {
+    let mut cluster = Cluster::new(1, &[]);
+    let password = password_file(&cluster, "default");
+    cluster.set_flags(&["--redis-password-file", &password]);
+    cluster.start_all();
+    let address = cluster.address(1);
+    let mut redis = Redis::ready(&address);
+
+    let socket = Ctl::new(&format!("unix:{}", cluster.node(1).data().join("raftd.sock").display()));
+    until(|| socket.run(&["user", "list"]).code, |code| *code == 0);
+    let passwd = format!("user passwd default --new-password-file {}", password_file(&cluster, "new"));
+    for ctl in [user(&cluster, "default"), socket] {
+        for line in [&passwd, "user delete default", "auth disable"] {
+            assert!(ended(&ctl, line, 2)["message"].to_string().contains("--redis-password-file"), "{line}");
+        }
+    }
+
+    let login = format!(r#"{{"name":"default","password":"{SECRET}-default"}}"#);
+    let (_, answer) = post(&address, "/v3/auth/authenticate", &[], &login).unwrap();
+    let token =
+        format!("Authorization: {}", serde_json::from_str::<Value>(&answer).unwrap()["token"].as_str().unwrap());
+    let (_, refusal) =
+        post(&address, "/v3/auth/user/changepw", &[&token], r#"{"name":"default","password":"new"}"#).unwrap();
+    assert!(refusal.contains("--redis-password-file"), "{refusal}");
+    assert_eq!(redis.ask(&format!("AUTH {SECRET}-default")), "OK");
+}
+
+#[test]
+fn in_a_cluster_that_had_users_the_password_opens_all_of_redis_and_nothing_else() {
+    for setup in ["auth enable", "user add root"] {
+        let mut cluster = Cluster::start(1);
+        Redis::ready(&cluster.address(1));
+        done(&cluster.ctl(), &format!("{setup} --new-password-file {}", password_file(&cluster, "root")));
+
+        cluster.kill_all();
+        let password = password_file(&cluster, "default");
+        cluster.set_flags(&["--redis-password-file", &password]);
+        cluster.start_all();
+
+        let mut redis = Redis::ready(&cluster.address(1));
+        let login = format!("AUTH {SECRET}-default");
+        for line in [&login, "SET key 1", "CONFIG SET notify-keyspace-events KEA", "SCRIPT FLUSH", "FLUSHALL"] {
+            assert_eq!(redis.ask(line), "OK", "{line}");
+        }
+        for line in ["get key", "set key 1", "user list"] {
+            ended(&user(&cluster, "default"), line, 5);
+        }
+        done(&user(&cluster, "root"), "user list");
+    }
 }
 
 fn connect_from_afar(address: &str) -> TcpStream {

@@ -2,6 +2,7 @@
 
 mod audit;
 mod certificates;
+mod ended_access;
 mod foreign_connections;
 mod library;
 mod other_hosts;

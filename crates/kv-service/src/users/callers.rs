@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
-use kv_store::Stamp;
 use kv_store::api::{RequestError, RequestErrorKind};
 use kv_store::auth::{Auth, Denial, Identity, ROOT, Right};
+use kv_store::protocol::WatchFormat;
+use raft_core::Instant;
 use raft_node::{Caller, ConnectionId};
 
 use super::tokens::{TokenInUse, Tokens};
@@ -86,7 +87,7 @@ impl Callers {
     }
 
     /// Who sends a request on a connection. That is a use of its token.
-    pub(crate) fn sender(&mut self, connection: ConnectionId, auth: &Auth, now: Stamp) -> Identity {
+    pub(crate) fn sender(&mut self, connection: ConnectionId, auth: &Auth, now: Instant) -> Identity {
         if auth.version() == 0 {
             return Identity::ANONYMOUS;
         }
@@ -99,16 +100,30 @@ impl Callers {
         known.identity(auth)
     }
 
-    /// Whose rights the open watches of a connection have. As in etcd, relayed ones outlast the password, though not the user.
-    pub(crate) fn watcher(&mut self, connection: ConnectionId, auth: &Auth) -> Identity {
+    /// Whether a connection has logged in with a token that has expired since.
+    pub(super) fn has_expired(&self, connection: ConnectionId, now: Instant) -> bool {
+        let token = self.connections.get(&connection).and_then(|known| known.token.as_ref());
+        token.is_some_and(|token| token.has_expired(now))
+    }
+
+    /// Whose rights an open watch has. As in etcd, those of etcd's clients outlast the password, though not the user.
+    pub(crate) fn watcher(&mut self, connection: ConnectionId, format: WatchFormat, auth: &Auth) -> Identity {
         let identity = self.identity(connection, auth).unwrap_or_default();
-        let user = self.name(connection).filter(|_| self.is_relayed(connection)).and_then(|name| auth.identity(name));
+        let is_of_etcd = self.is_relayed(connection) && matches!(format, WatchFormat::Relayed { .. });
+
+        let user = self.name(connection).filter(|_| is_of_etcd).and_then(|name| auth.identity(name));
         user.filter(|user| user.user_id() == identity.user_id()).unwrap_or(identity)
     }
 
     /// Whether a connection is the gateway's, for a client of another protocol.
     pub(crate) fn is_relayed(&self, connection: ConnectionId) -> bool {
         self.connections.get(&connection).is_some_and(|known| known.caller.is_relayed)
+    }
+
+    /// Whether a connection is that of a native client on this machine.
+    pub(super) fn is_local(&self, connection: ConnectionId) -> bool {
+        let is_on_loopback = |address: SocketAddr| address.ip().to_canonical().is_loopback();
+        self.get(connection).is_some_and(|caller| !caller.is_relayed && caller.address.is_none_or(is_on_loopback))
     }
 
     pub(crate) fn name(&self, connection: ConnectionId) -> Option<&str> {

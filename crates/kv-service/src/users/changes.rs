@@ -5,7 +5,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use kv_store::SessionHeader;
 use kv_store::api::{RequestError, RequestErrorKind};
-use kv_store::auth::{AUTH_LEVEL, Change, Identity, PasswordHash};
+use kv_store::auth::{AUTH_LEVEL, Change, Identity, PasswordHash, ROOT};
 use kv_store::protocol::LogEntry;
 use raft_core::Instant;
 
@@ -13,6 +13,7 @@ use super::{Purpose, REDIS_USER, Users, Work};
 use crate::context::{Context, Node};
 use crate::errors::rejection;
 use crate::level::check_level;
+use crate::passwords::is_no_password;
 use crate::request::{PendingRequest, Waiting};
 
 /// The pause between two attempts to enable users with the initial password.
@@ -44,14 +45,13 @@ impl Users {
         if matches!(change, Change::Enable { .. } | Change::EnableExisting) {
             check_peers(context.node)?;
         }
-        // The next leader would take the user for a new one, and grant it the role root.
-        if let Change::DeleteUser { user } | Change::SetPassword { user, password: None } = &change
-            && self.has_redis_password
-            && user == REDIS_USER
-        {
-            let message = "the nodes' Redis password needs this user; revoke its roles, or first remove that setting";
-            return Err(rejection(RequestErrorKind::Invalid, message.to_owned()));
+
+        // The daemon applies the Redis password as the owner, through a relayed connection.
+        let is_of_daemon = request.identity == Identity::OWNER && self.callers.is_relayed(request.id.connection);
+        if self.has_redis_password && !is_of_daemon {
+            check_redis_password(&change)?;
         }
+
         match change.password().cloned() {
             Some(password) => {
                 return self.enqueue(None, Work { request, password, purpose: Purpose::Change(session, change) });
@@ -82,7 +82,11 @@ impl Users {
         }
         let Err(error) = check_level(AUTH_LEVEL, "users", context.node).and_then(|()| check_peers(context.node)) else {
             "it is being committed".clone_into(&mut initial.obstacle);
-            return Some(LogEntry::InitialRoot { sender: Identity::OWNER, hash: initial.hash.clone() }.encode());
+
+            // A stand-in must not replace the password that root was given before users were enabled.
+            let prepared = context.store().auth().password(ROOT).filter(|_| is_no_password(&initial.hash));
+            let hash = prepared.map_or(&initial.hash, |(_, hash)| hash).clone();
+            return Some(LogEntry::InitialRoot { sender: Identity::OWNER, hash }.encode());
         };
         if error.kind == RequestErrorKind::NotReady && error.message != initial.obstacle {
             tracing::warn!(target: "raftd::service::users", "cannot set the initial root password yet; serving no clients until then: {error}");
@@ -101,6 +105,24 @@ pub(super) fn propose(
     let entry = LogEntry::ChangeUsers { sender: request.identity, session, change: Box::new(change) }.encode();
     let deadline = request.deadline;
     context.node.propose(Waiting::client(request), entry, deadline);
+}
+
+/// Refuses a change that the next leader would undo when it applies its Redis password.
+fn check_redis_password(change: &Change) -> Result<(), RequestError> {
+    let cure = if let Change::AddUser { user, password: Some(_) } | Change::SetPassword { user, .. } = change
+        && user == REDIS_USER
+    {
+        "sets the password of this user; change that setting on all nodes, and restart them"
+    } else if matches!(change, Change::DeleteUser { user } if user == REDIS_USER) {
+        "needs this user; revoke its roles, or first remove that setting from all nodes"
+    } else if *change == Change::Disable {
+        "keeps users enabled; first remove that setting from all nodes"
+    } else {
+        return Ok(());
+    };
+
+    let message = format!("the nodes' Redis password (--redis-password-file or RAFTD_REDIS_PASSWORD) {cure}");
+    Err(rejection(RequestErrorKind::Invalid, message))
 }
 
 /// Peers vouch for the senders of the entries that they forward, so not everybody may pose as one.

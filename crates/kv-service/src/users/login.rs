@@ -6,7 +6,8 @@ use kv_store::api::{RequestError, RequestErrorKind};
 use kv_store::auth::{AuthResponse, Password, Token};
 use raft_core::Instant;
 
-use super::rights::behind;
+use super::rights::{behind, invalid_token};
+use super::tokens::Clocks;
 use super::{Purpose, Rights, Users, Work, respond};
 use crate::context::Context;
 use crate::errors::rejection;
@@ -15,6 +16,8 @@ use crate::request::PendingRequest;
 
 /// How long a login waits for a node without a leader to find one.
 const LEADERLESS_LIMIT: Duration = Duration::from_millis(500);
+/// A native client sends a request only once more after a login, so a token that has just been accepted must outlast that.
+const TIME_FOR_FIRST_REQUEST: Duration = Duration::from_secs(1);
 
 /// Until when a login waits for a read index. Then it relies on this node's own state, in the other half of its time.
 pub(super) fn confirmation_deadline(request: &PendingRequest, context: &Context<'_, '_>) -> Instant {
@@ -57,7 +60,7 @@ impl Users {
         context: &mut Context<'_, '_>,
     ) -> Result<(), RequestError> {
         let stored = context.store().auth().password(&user);
-        let expires = self.callers.tokens.end_after(context.cluster_time());
+        let expires = self.callers.tokens.expiry(self.clocks(context));
         let issued = stored.and_then(|(identity, hash)| Some((identity, key.token(hash, expires)?)));
         let (identity, token) = issued.ok_or_else(|| wrong_password(rights))?;
         self.callers.finish_login(request.id.connection, user, identity, None);
@@ -75,22 +78,28 @@ impl Users {
     ) -> Result<AuthResponse, RequestError> {
         self.callers.begin_login(request.id.connection);
         let stored = context.store().auth().password(&user).filter(|(_, hash)| passwords::is_genuine(&token, hash));
-        let used = stored.and_then(|(identity, _)| {
-            Some((identity, self.callers.tokens.begin_use(identity, &token, context.cluster_time())?))
-        });
+        let now = self.clocks(context);
+        let used =
+            stored.and_then(|(identity, _)| Some((identity, self.callers.tokens.begin_use(identity, &token, now)?)));
+
         match used {
-            Some((identity, used)) => {
+            Some((identity, mut used)) => {
+                if !self.callers.is_relayed(request.id.connection) {
+                    used.keep_until(context.now.after(TIME_FOR_FIRST_REQUEST));
+                }
                 self.callers.finish_login(request.id.connection, user, identity, Some(used));
                 Ok(AuthResponse::Authenticated(token))
             }
             None if !context.store().is_auth_enabled() => self.not_enabled(context),
             // The token may be newer than this node's users, and some clients give up for good once it is called invalid.
             None if rights == Rights::Unconfirmed && stored.is_none() => Err(behind()),
-            None => {
-                let message = "the token is invalid or has expired; authenticate with the password";
-                Err(rejection(RequestErrorKind::Unauthenticated, message.to_owned()))
-            }
+            None => Err(invalid_token()),
         }
+    }
+
+    fn clocks(&self, context: &Context<'_, '_>) -> Clocks {
+        let wall = self.wall_clock.map_or(Duration::ZERO, |read| read());
+        Clocks { monotonic: context.now, cluster: context.cluster_time(), wall }
     }
 }
 

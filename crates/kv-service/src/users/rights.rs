@@ -4,12 +4,14 @@
 //! outdated users could let it pass, or deny what was just granted. Only reads that ask for this node's own state go by
 //! its own users, and only once it has applied every change of them in its log. A node whose log does not enable users
 //! yet serves the past without a leader, like any node of a cluster without users.
+//!
+//! A node that has left the cluster never learns of another change, so it serves its own state only to its operator.
 
 use bytes::Bytes;
 use kv_store::Principal;
 use kv_store::api::{BackupPart, Consistency, RequestError, RequestErrorKind};
-use kv_store::auth::{AUTH_LEVEL, Denial, Identity};
-use kv_store::protocol::{ApiCall, LogEntry};
+use kv_store::auth::{AUTH_LEVEL, Denial, Identity, Right};
+use kv_store::protocol::{ApiCall, LogEntry, UserCall};
 use raft_core::{LogIndex, LogPosition, Payload};
 
 use super::Users;
@@ -87,10 +89,13 @@ impl Users {
         call: &ApiCall,
         context: &Context<'_, '_>,
     ) -> Result<Rights, RequestError> {
+        self.check_token(request, call, context)?;
+
         let Some(route) = Route::of(call) else { return Ok(Rights::Current) };
         if request.identity == Identity::OWNER {
             return Ok(Rights::Current);
         }
+        self.check_membership(request, &route, context)?;
         self.check_initialized(context)?;
 
         let (node, auth) = (&*context.node, context.store().auth());
@@ -114,6 +119,50 @@ impl Users {
         };
 
         if is_in_doubt { Ok(Rights::Unconfirmed) } else { verdict.map(|()| Rights::Current) }
+    }
+
+    /// Checks that the token with which a connection has logged in is still valid. What it has begun before continues.
+    fn check_token(
+        &self,
+        request: &PendingRequest,
+        call: &ApiCall,
+        context: &Context<'_, '_>,
+    ) -> Result<(), RequestError> {
+        let connection = request.id.connection;
+        if !context.store().is_auth_enabled() || !self.callers.has_expired(connection, context.now) {
+            return Ok(());
+        }
+
+        // The status of users needs no right, but it tells a gateway who the caller is.
+        let needs_user = call.right() != Right::None || matches!(call, ApiCall::Users(UserCall::Status));
+        // A native stream of watches logs in only once. Its user could as well have kept a watch of all its keys open.
+        let is_of_native_stream = matches!(call, ApiCall::Watch { .. }) && !self.callers.is_relayed(connection);
+
+        if needs_user && !is_of_native_stream { Err(invalid_token()) } else { Ok(()) }
+    }
+
+    /// Checks that a request does not read the state of a node that has left the cluster.
+    fn check_membership(
+        &self,
+        request: &PendingRequest,
+        route: &Route,
+        context: &Context<'_, '_>,
+    ) -> Result<(), RequestError> {
+        let needs_membership = match route {
+            // A leader takes part in these.
+            Route::Linearizable | Route::Log | Route::Leader | Route::Forwarded => false,
+            Route::History | Route::Local => true,
+            // This may be the last copy of the data. Without users there is no socket of root to save it through.
+            Route::Snapshot => context.store().is_auth_enabled() || !self.callers.is_local(request.id.connection),
+        };
+        if !needs_membership || !has_left(context.node) {
+            return Ok(());
+        }
+
+        let message = "this node serves no data, because it was removed from the cluster or has not joined it; use another \
+                       node. To save its state, run `raftctl backup --read local` on its machine: through raftd.sock in \
+                       its data directory if users are enabled, and else through a loopback address";
+        Err(rejection(RequestErrorKind::NoLeader, message.to_owned()))
     }
 
     /// Checks that this node has applied every change of users in its log.
@@ -154,6 +203,20 @@ pub(crate) fn refused(denial: Denial) -> RequestError {
 pub(crate) fn behind() -> RequestError {
     let message = "this node cannot confirm that its users are up to date; retry, or use another node";
     rejection(RequestErrorKind::NoLeader, message.to_owned())
+}
+
+pub(super) fn invalid_token() -> RequestError {
+    let message = "the token is invalid or has expired; authenticate with the password";
+    rejection(RequestErrorKind::Unauthenticated, message.to_owned())
+}
+
+/// Whether this node knows that it is no member, so that no change of users will reach it.
+pub(crate) fn has_left(node: &Node<'_>) -> bool {
+    // After a restart it cannot tell whether its removal was committed, until a member says so. None may ever do that.
+    let is_unlisted =
+        || node.configuration().is_some_and(|listed| !listed.is_empty() && listed.member(node.id()).is_none());
+
+    node.is_removed() || node.is_displaced() || (!node.has_leader() && is_unlisted())
 }
 
 fn is_restoring(node: &Node<'_>) -> bool {

@@ -4,6 +4,7 @@
     allow(deprecated, reason = "this driver is written as for an earlier release, which tests those methods")
 )]
 
+use std::cell::Cell;
 use std::collections::VecDeque;
 use std::time::Duration;
 
@@ -13,6 +14,7 @@ use kv_store::api::{
     BackupPart, BackupPlace, Consistency, MemberChange, Request, RequestBody, Response, ResponseBody, WatchTarget,
 };
 use kv_store::auth::{AUTH_LEVEL, AuthRequest, Identity, Keys, Permission};
+use kv_store::ops::OpRequest;
 use kv_store::{ClientId, Command, Principal, Query, Revision, Stamp};
 use raft_core::{ClusterId, Configuration, Member, NodeId};
 use raft_net::{Frame, FrameKind};
@@ -38,6 +40,11 @@ struct Lone {
 }
 
 const ADMIN: ConnectionId = ConnectionId(0);
+
+thread_local! {
+    /// The wall clock, which goes on from one server of a test to the next.
+    static WALL: Cell<Duration> = const { Cell::new(Duration::from_secs(1_800_000_000)) };
+}
 
 fn cheap() -> PasswordHash {
     let mut fresh = PasswordHash::default();
@@ -66,7 +73,8 @@ fn formed(voters: u64) -> MemDisk {
 impl Lone {
     fn start(disk: MemDisk, machine: KvMachine, initial_root: Option<PasswordHash>) -> Self {
         let id = NodeId::new(1).unwrap();
-        let mut service = ClientService::new(ServiceLimits::default()).with_users(initial_root, None);
+        let service = ClientService::new(ServiceLimits::default()).with_users(initial_root, None);
+        let mut service = service.with_wall_clock(|| WALL.get());
         let (jobs, config) = (service.password_jobs(), NodeConfig::new(id, "", "a:1".to_owned()));
         let randomness = Randomness { seed: 1, ids: Options::new(id).random };
         let RecoveredServer { storage, mut server, .. } =
@@ -111,6 +119,7 @@ impl Lone {
 
     fn step(&mut self, time: Duration) {
         self.now = self.now.after(time);
+        WALL.set(WALL.get() + time);
         self.server.tick(self.now, &mut || 1);
         let actions = self.server.flush(self.now);
         self.frames.extend(actions.replies.frames.into_iter().map(|(_, frame)| frame));
@@ -322,8 +331,35 @@ fn a_token_lives_for_an_hour_after_its_last_use() {
     }
     assert!(lone.write(later, login.clone()).is_ok());
     lone.step(Duration::from_secs(3_600));
-    lone.ask(busy, get(Consistency::Local)).unwrap();
+    assert_eq!(lone.ask(busy, get(Consistency::Local)), Err(Unauthenticated));
+    assert_eq!(lone.write(busy, AuthRequest::Status.to_payload()), Err(Unauthenticated));
     assert_eq!(lone.write(later, login), Err(Unauthenticated), "an open connection does not revive it");
+}
+
+#[test]
+fn a_token_expires_while_the_cluster_is_down() {
+    let mut lone = Lone::secured();
+    let login = lone.token_login();
+
+    for (minutes_down, is_valid) in [(50, true), (11, false)] {
+        WALL.set(WALL.get() + Duration::from_mins(minutes_down));
+        let mut restarted = Lone::start(lone.disk.copy(), KvMachine::new(), None);
+        restarted.wait(3);
+
+        let connection = restarted.connect(Caller::default());
+        assert_eq!(restarted.write(connection, login.clone()).err(), (!is_valid).then_some(Unauthenticated));
+    }
+}
+
+#[test]
+fn a_token_in_use_outlasts_a_step_of_the_wall_clock() {
+    let mut lone = Lone::secured();
+    let ([busy, later], login) = ([(); 2].map(|()| lone.connect(Caller::default())), lone.token_login());
+    lone.step(Duration::from_secs(100));
+    lone.write(busy, login.clone()).unwrap();
+
+    WALL.set(WALL.get() + Duration::from_hours(48));
+    assert!(lone.ask(busy, get(Consistency::Local)).is_ok() && lone.write(later, login).is_ok());
 }
 
 #[test]
@@ -337,23 +373,26 @@ fn a_token_ends_with_its_password_and_is_ignored_without_users() {
 }
 
 #[test]
-fn a_relayed_watch_outlasts_the_password_and_a_native_one_does_not() {
-    for is_relayed in [false, true] {
+fn only_a_watch_of_an_etcd_client_outlasts_the_password() {
+    let keys = Keys::Key("k".into());
+    let plain = OpRequest::Watch { keys: keys.clone(), from: None, previous: false }.to_payload();
+    let of_etcd = OpRequest::RelayedWatch { keys, from: None, previous: false, previews: false }.to_payload();
+
+    for (is_relayed, watch, outlasts) in
+        [(false, &plain, false), (false, &of_etcd, false), (true, &plain, false), (true, &of_etcd, true)]
+    {
         let (mut lone, mut caller) = (Lone::secured(), Caller::default());
         caller.is_relayed = is_relayed;
-        let (app, watch) = (
-            lone.connect(caller),
-            RequestBody::Watch { target: WatchTarget::Key("k".into()), from: None, previous: false },
-        );
+        let app = lone.connect(caller);
         lone.log_in(app, "app", "pw").unwrap();
-        lone.ask(app, watch.clone()).unwrap();
+        lone.write(app, watch.clone()).unwrap();
         lone.change(ADMIN, Change::SetPassword { user: "app".into(), password: Some(password("new")) }).unwrap();
         lone.wait(1);
-        assert_eq!(lone.frames.drain(..).count(), usize::from(!is_relayed));
-        assert_eq!(lone.ask(app, watch), Err(Unauthenticated), "a new watch needs the new password");
+        assert_eq!(lone.frames.drain(..).count(), usize::from(!outlasts));
+        assert_eq!(lone.write(app, watch.clone()), Err(Unauthenticated), "a new watch needs the new password");
         lone.change(ADMIN, Change::DeleteUser { user: "app".into() }).unwrap();
         lone.wait(1);
-        assert_eq!(lone.frames.len(), usize::from(is_relayed));
+        assert_eq!(lone.frames.len(), usize::from(outlasts));
     }
 }
 
@@ -367,7 +406,8 @@ fn a_token_costs_no_hash_and_expires_in_an_idle_cluster() {
     assert_eq!(lone.write(second, login("root")), Err(Unauthenticated));
     lone.write(second, login("app")).unwrap();
     assert_eq!((lone.ask(second, get(Consistency::Local)), lone.hashes), (Ok(None), hashes));
-    lone.step(Duration::from_secs(3_600));
+    // Its date is rounded up to a second.
+    lone.step(Duration::from_secs(3_601));
     assert_eq!(lone.write(second, login("app")), Err(Unauthenticated));
 }
 

@@ -1,10 +1,11 @@
 //! The node of a server: how the settings configure it, and how it starts.
 
 use std::collections::BTreeMap;
+use std::time::{Duration, SystemTime};
 
 use kv_service::{ClientService, KvMachine, ServiceLimits, TokenLife};
 use kv_store::Policy;
-use kv_store::auth::{Password, PasswordHash};
+use kv_store::auth::PasswordHash;
 use kv_store::protocol::Profile;
 use raft_core::NodeId;
 use raft_node::{Limits, Node, NodeConfig, StartError};
@@ -30,12 +31,17 @@ pub(crate) fn start_node(
     let largest_frame = kv_store::MAX_ENVELOPE_BYTES + MAX_HEADER_BYTES;
     config.limits.max_client_frame_bytes = config.limits.max_client_frame_bytes.max(largest_frame);
     let jobs = service.password_jobs();
-    let node = start(config, service)?;
+    let node = start(config, service.with_wall_clock(wall_clock))?;
     let handle = node.handle();
     let report = async move |derived| _ = handle.with_service(|service, _| service.handle_derived(derived)).await;
     password_thread::start(jobs, report)
         .map_err(|source| StartError::System { what: "the thread that hashes passwords", source })?;
     Ok(node)
+}
+
+#[expect(clippy::disallowed_methods, reason = "a token must also expire while the cluster is down")]
+fn wall_clock() -> Duration {
+    SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default()
 }
 
 /// Reads and hashes the initial password of root, if there is one.
@@ -44,16 +50,12 @@ pub(crate) fn initial_root(config: &Config) -> Result<Option<PasswordHash>, RunE
         Some(InitialPassword::Hashed(hash)) => return Ok(Some(hash)),
         Some(InitialPassword::Plain(password)) => password,
         // Root must not share the Redis password, or the old one would still work after a change.
-        None if config.settings().starts_with_users() => unknown_password()?,
+        None if config.settings().starts_with_users() => {
+            return kv_service::no_password().map(Some).map_err(RunError::failed);
+        }
         None => return Ok(None),
     };
     Ok(Some(kv_service::hash_password(password).map_err(RunError::failed)?))
-}
-
-fn unknown_password() -> Result<Password, RunError> {
-    let mut bytes = [0; 32];
-    getrandom::fill(&mut bytes).map_err(|error| RunError::failed(format!("cannot get random numbers: {error}")))?;
-    Password::new(bytes).map_err(RunError::failed)
 }
 
 /// The service of a node with this budget.

@@ -28,7 +28,8 @@ fn tokens(given: &mut Given, settings: &mut Translation) -> Result<(), Refusal> 
         settings.set_seconds(&TABLE.token_ttl, ttl, &kind.source);
         settings.set(&TABLE.token_ttl_fixed, "true", &kind.source);
         settings.notes.push(format!("{}: tokens are not JWTs here, so only their ttl has an effect", kind.source));
-    } else if let Some(flag) = given.take("auth-token-ttl") {
+    } else {
+        let flag = given.take_or("auth-token-ttl", "0");
         let seconds = flag.as_integer::<u32>().ok_or_else(|| flag.refusal("expected a number of seconds"))?;
         // As in etcd, 0 asks for the default.
         let seconds = if seconds == 0 { DEFAULT_SIMPLE_TTL_SECONDS } else { seconds };

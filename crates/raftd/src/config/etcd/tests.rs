@@ -117,6 +117,7 @@ fn values_are_written_as_in_go_and_flags_override_variables() {
         ("--max-txn-ops 0400 --quota-backend-bytes 0x4000_0000", "etcd-max-txn-ops=256 quota-bytes=1GiB"),
         ("--max-txn-ops 1024", "etcd-max-txn-ops=1024"),
         ("--max-txn-ops 1000000", "etcd-max-txn-ops=65536"),
+        ("--auth-token simple", "token-ttl=5m token-ttl-fixed="),
         ("--auth-token-ttl 600", "token-ttl=10m token-ttl-fixed="),
         ("--auth-token jwt,pub-key=a,priv-key=b,sign-method=RS256,ttl=1h30m", "token-ttl=90m token-ttl-fixed=true"),
         ("--auth-token jwt", "token-ttl=5m token-ttl-fixed=true"),

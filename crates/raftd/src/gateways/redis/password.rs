@@ -2,14 +2,23 @@
 //!
 //! Backups and the data browser reach Redis keys too, so the password must guard every protocol. It is therefore that of an
 //! ordinary user. Each leader sets it before it serves: no two nodes race for it, and no connection is open that a change would revoke.
+//!
+//! Where this password is the only one, its user must be able to manage the cluster. A cluster that has other users keeps its other
+//! keys from it.
 
-use kv_service::REDIS_USER as USER;
-use kv_store::auth::{Change, Password, ROOT};
+use bytes::Bytes;
+use kv_service::{REDIS_USER as USER, is_no_password};
+use kv_store::auth::{Change, Directory, Keys, Password, Permission, ROOT, UserInfo};
 use raft_node::Caller;
 use tracing::{info, warn};
 
 use crate::clients::login::LoginError;
 use crate::clients::{Clients, LocalClientError};
+
+/// All keys and channels of Redis, as permissions name them.
+pub(super) const ALL_OF_REDIS: Keys = Keys::Prefix(Bytes::from_static(b"redis/"));
+/// The role that has them.
+const ROLE: &str = "redis-password";
 
 /// Enables users, and lets `default` log in with `password`. It writes nothing if that is so already.
 pub(super) async fn enforce(password: &Password, clients: &Clients) -> Result<(), LoginError> {
@@ -18,8 +27,9 @@ pub(super) async fn enforce(password: &Password, clients: &Clients) -> Result<()
         info!("applying the Redis password: {change}");
         owner.change_auth(change).await.map_err(LocalClientError::from)
     };
-    let users = owner.users_and_roles().await.map_err(LocalClientError::from)?.users;
+    let Directory { users, roles, .. } = owner.users_and_roles().await.map_err(LocalClientError::from)?;
     let find = |name| users.iter().find(|user| user.name == name);
+    let role = if has_other_users(&users, clients) { ROLE } else { ROOT };
 
     if !clients.cluster.has_users() {
         let has_root = find(ROOT).is_some_and(|root| root.roles.iter().any(|role| role == ROOT));
@@ -30,8 +40,19 @@ pub(super) async fn enforce(password: &Password, clients: &Clients) -> Result<()
     if find(USER).is_none() {
         change(Change::AddUser { user: USER.to_owned(), password: None }).await?;
     }
+    if is_new && role == ROLE {
+        if !roles.iter().any(|role| role.name == ROLE) {
+            change(Change::AddRole { role: ROLE.to_owned() }).await?;
+        }
+        change(Change::GrantPermission {
+            role: ROLE.to_owned(),
+            keys: ALL_OF_REDIS,
+            permission: Permission::ReadWrite,
+        })
+        .await?;
+    }
     if is_new {
-        change(Change::GrantRole { user: USER.to_owned(), role: ROOT.to_owned() }).await?;
+        change(Change::GrantRole { user: USER.to_owned(), role: role.to_owned() }).await?;
     } else if find(USER).is_some_and(|user| user.roles.is_empty()) {
         warn!("the user {USER} has no role, so the Redis password permits nothing; see `raftctl user grant`");
     }
@@ -39,6 +60,12 @@ pub(super) async fn enforce(password: &Password, clients: &Clients) -> Result<()
         change(Change::SetPassword { user: USER.to_owned(), password: Some(password.clone()) }).await?;
     }
     Ok(())
+}
+
+/// Whether there is any user besides those that the Redis password itself brings.
+fn has_other_users(users: &[UserInfo], clients: &Clients) -> bool {
+    let is_root_unused = clients.cluster.auth().password(ROOT).is_some_and(|(_, hash)| is_no_password(hash));
+    users.iter().any(|user| user.name != USER && !(user.name == ROOT && is_root_unused))
 }
 
 /// The verdict is remembered, so the first client does not wait for it again.

@@ -3,10 +3,12 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use kv_service::REDIS_USER;
 use kv_store::auth::{self, Auth, Identity, Keys};
 use redis_engine::{Login, Right, Standing, User};
 use redis_gateway::Caller;
 
+use super::password::ALL_OF_REDIS;
 use crate::clients::login::LoginError;
 use crate::clients::{Clients, Cluster};
 
@@ -39,6 +41,15 @@ impl Account {
     fn identity(&self, auth: &Auth) -> Identity {
         self.logged_in.or_else(|| auth.identity(self.name.as_ref()?)).unwrap_or_default()
     }
+
+    /// Whether it is `default`, with all of Redis' data. Like the user of Redis' `requirepass`, that may run every command.
+    fn owns_redis(&self, auth: &Auth) -> bool {
+        self.name() == REDIS_USER && {
+            let identity = self.identity(auth);
+            auth.may_write(identity, &ALL_OF_REDIS)
+                && auth.check(identity, auth::Right::ReadKeys(&ALL_OF_REDIS)).is_ok()
+        }
+    }
 }
 
 impl User for Account {
@@ -54,6 +65,7 @@ impl User for Account {
         match auth.check(self.identity(&auth), auth::Right::Root) {
             Ok(()) => Standing::Root,
             Err(auth::Denial::Unauthenticated) => Standing::Anonymous,
+            Err(_) if self.owns_redis(&auth) => Standing::Root,
             Err(_) => Standing::Restricted,
         }
     }
