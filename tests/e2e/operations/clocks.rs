@@ -150,3 +150,18 @@ fn a_node_whose_clock_is_ahead_is_named_in_the_log_and_the_metrics() {
     cluster.node(2).wait_for_log(" s behind this node's");
     assert!(!cluster.node(1).log_text().contains("the clock of node 3"));
 }
+
+#[test]
+fn a_copy_refuses_a_target_that_would_expire_its_keys() {
+    let (source, target) = (Cluster::start(1), start([48; 3]));
+    let mut redis = Redis::ready(&source.address(1));
+    assert_eq!(redis.ask("SET session alice EX 3600"), "OK");
+    Redis::ready(&target.address(1));
+
+    let import = ["import", "redis", &format!("redis://{}", source.address(1))];
+    let refusal = target.ctl().run(&import);
+    assert!(refusal.code == 2 && refusal.text().contains("keys would expire early"), "{refusal:?}");
+
+    assert_eq!(redis.ask("PERSIST session"), "1");
+    target.ctl().run(&import).done();
+}

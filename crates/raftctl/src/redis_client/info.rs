@@ -99,6 +99,10 @@ impl Info {
         EXPIRING_FIELDS.into_iter().any(|name| self.count(&format!("db{database}"), name) > 0)
     }
 
+    pub(crate) fn has_deadlines(&self, database: u32) -> bool {
+        self.count(&format!("db{database}"), "expires") > 0 || self.has_expiring_fields(database)
+    }
+
     pub(crate) fn can_expire_fields(&self) -> bool {
         // Every Valkey reports Redis 7.2.
         self.version() >= Some((7, 4)) || self.version_in("valkey_version") >= Some((9, 0))

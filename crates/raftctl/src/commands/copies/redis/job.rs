@@ -326,7 +326,19 @@ impl<'a> Job<'a> {
     }
 
     async fn clock_skew(&mut self) -> Result<Option<Concern>, CopyError> {
-        let skew_ms = self.source.server.time_ms().await?.abs_diff(self.target.time_ms().await?);
+        let source_ms = self.source.server.time_ms().await?;
+        let target_ms = self.target.time_ms().await?;
+        let skew_ms = source_ms.abs_diff(target_ms);
+
+        // Deadlines are copied as times of day, so such a target would delete keys that are still alive.
+        let has_deadlines = self.routes.iter().any(|(from, _)| self.source_info.has_deadlines(*from));
+        if has_deadlines && target_ms > source_ms.saturating_add_unsigned(MAX_SKEW_MS) {
+            return Err(CopyError::Usage(format!(
+                "the target's clock is {} s ahead of the source's, so keys would expire early; set the clocks, and try again",
+                skew_ms / 1_000
+            )));
+        }
+
         let text = format!("the clocks of both sides differ by {} s, and so will times to live", skew_ms / 1_000);
         Ok((skew_ms > MAX_SKEW_MS).then(|| Concern::new("clocks", text)))
     }
