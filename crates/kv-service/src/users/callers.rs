@@ -123,7 +123,8 @@ impl Callers {
     /// Whether a connection is that of a native client on this machine.
     pub(super) fn is_local(&self, connection: ConnectionId) -> bool {
         let is_on_loopback = |address: SocketAddr| address.ip().to_canonical().is_loopback();
-        self.get(connection).is_some_and(|caller| !caller.is_relayed && caller.address.is_none_or(is_on_loopback))
+        let is_here = |caller: &Caller| caller.is_on_own_host || caller.address.is_none_or(is_on_loopback);
+        self.get(connection).is_some_and(|caller| !caller.is_relayed && is_here(caller))
     }
 
     pub(crate) fn name(&self, connection: ConnectionId) -> Option<&str> {

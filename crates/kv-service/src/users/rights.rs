@@ -11,7 +11,7 @@ use bytes::Bytes;
 use kv_store::Principal;
 use kv_store::api::{BackupPart, Consistency, RequestError, RequestErrorKind};
 use kv_store::auth::{AUTH_LEVEL, Denial, Identity, Right};
-use kv_store::protocol::{ApiCall, LogEntry, UserCall};
+use kv_store::protocol::{ApiCall, Inquiry, LogEntry, UserCall};
 use raft_core::{LogIndex, LogPosition, Payload};
 
 use super::Users;
@@ -95,7 +95,10 @@ impl Users {
         if request.identity == Identity::OWNER {
             return Ok(Rights::Current);
         }
-        self.check_membership(request, &route, context)?;
+        // Its connections are no data, and show who has yet to leave a removed node.
+        if !matches!(call, ApiCall::Inquiry(Inquiry::Clients)) {
+            self.check_membership(request, &route, context)?;
+        }
         self.check_initialized(context)?;
 
         let (node, auth) = (&*context.node, context.store().auth());
@@ -160,8 +163,8 @@ impl Users {
         }
 
         let message = "this node serves no data, because it was removed from the cluster or has not joined it; use another \
-                       node. To save its state, run `raftctl backup --read local` on its machine: through raftd.sock in \
-                       its data directory if users are enabled, and else through a loopback address";
+                       node. To save its state, run `raftctl backup --read local` on its machine, through raftd.sock in \
+                       its data directory if users are enabled";
         Err(rejection(RequestErrorKind::NoLeader, message.to_owned()))
     }
 
