@@ -21,6 +21,8 @@
 //! | `observer`, `redis_lease` | what the thread for Redis clients learns about the node |
 //! | `settings`, `level` | which requests this node's settings and the cluster's feature level allow |
 //! | `users`, `passwords`, `sender_network` | who sends a request, and whether it is allowed |
+//! | `strangers` | what another host gets while there are no users |
+//! | `clocks` | which time of day counts if the clocks of the voters differ |
 //! | `audit` | what is logged about a request |
 //! | `reads`, `lease_reads` | how recent the state must be that a read sees |
 //! | `pins` | how long a compacted revision stays in memory for a reader or a watch |
@@ -41,6 +43,7 @@ mod audit;
 mod backup;
 mod catch_up;
 mod clients;
+pub mod clocks;
 #[doc(hidden)]
 pub mod cluster;
 mod context;

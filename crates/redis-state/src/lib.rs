@@ -19,15 +19,12 @@
 //! | `entry`, `change`, `encoding` | the bytes in the log |
 //! | `level` | what a writer may do at which feature level |
 //! | `notes` | what a writer leaves for its successor, so that connections outlive it |
-//! | `clocks` | for a writer: which time deadlines go by if the clocks of the voters differ |
 //! | `snapshot` | the bytes in a snapshot |
 //! | `layout`, `field_deadlines` | how the executor stores databases in the map; applying an entry does not depend on it |
 //! | `usage`, `names`, `elements` | for tools: the number and the sizes of keys, the keys that an entry changes, and what a collection holds |
 //! | `tree` | the map: a B+ tree that counts, and whose clones share their memory |
 
 mod change;
-#[doc(hidden)]
-pub mod clocks;
 mod draft;
 #[doc(hidden)]
 pub mod elements;

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant, SystemTime};
 
-use redis_state::clocks::{AgreedClock, Reading};
+use kv_service::clocks::{AgreedClock, Reading};
 use tokio::sync::{Notify, watch};
 
 #[derive(Debug)]

@@ -1,7 +1,7 @@
 //! Compares this node's wall clock with those of the other members.
 //!
 //! Raft does not depend on wall clocks, but the deadlines of Redis keys do. Any member may become the leader, so each compares itself
-//! with all others, whether or not it has clients. [`redis_state::clocks`] decides which time counts. This module asks, and reports.
+//! with all others, whether or not it has clients. [`kv_service::clocks`] decides which time counts. This module asks, and reports.
 
 mod probe;
 
@@ -9,9 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use kv_service::clocks::{Answer, Reading, TOLERANCE};
 use raft_core::{Half, NodeId};
 use raftd_admin::families::Families;
-use redis_state::clocks::{Answer, Reading, TOLERANCE};
 use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval, timeout};
 use tracing::{info, warn};

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use kv_service::RedisLease;
+use kv_service::clocks::AgreedClock;
 use kv_store::auth::Password;
 use raft_core::NodeId;
 use raft_net::Stream;
@@ -16,7 +17,6 @@ use raft_node::Failure;
 use redis_engine::topology::Topology;
 use redis_engine::{Appearance, Login, Mode, Process, Replicas, Report, Reporting, User};
 use redis_gateway::{Caller, Condition, Node, View};
-use redis_state::clocks::AgreedClock;
 use redis_state::{Draft, Progress, State};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};

@@ -7,8 +7,8 @@ use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
 use hyper::Response;
+use kv_service::clocks::Answer;
 use raft_net::Stream;
-use redis_state::clocks::Answer;
 
 use crate::clients::Time;
 use crate::net::Livez;

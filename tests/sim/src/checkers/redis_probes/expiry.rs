@@ -4,8 +4,8 @@
 
 use std::collections::BTreeMap;
 
+use kv_service::clocks::TOLERANCE;
 use redis_resp::parse_integer;
-use redis_state::clocks::TOLERANCE;
 use redis_state::layout::{Head, Region};
 
 use crate::checkers::Verdict;

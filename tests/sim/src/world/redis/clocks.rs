@@ -7,9 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
+use kv_service::clocks::{AgreedClock, Answer, Reading};
 use raft_core::{Configuration, Half, NodeId};
 use redis_engine::Clock;
-use redis_state::clocks::{AgreedClock, Answer, Reading};
 
 use crate::random::Random;
 use crate::scenario::Scenario;
