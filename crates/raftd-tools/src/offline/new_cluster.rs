@@ -112,7 +112,7 @@ impl FirstNode {
             }
             None => format!(
                 "start it:       raftd --id {} --data-dir {shown} --listen {address}\n\
-                 secure it:      add the node's usual settings to that command, such as --config FILE.toml; otherwise it has no TLS\n",
+                 secure it:      add the node's usual settings to that command, such as --config FILE.toml; a network address needs TLS or --insecure\n",
                 id.as_u64()
             ),
         };
