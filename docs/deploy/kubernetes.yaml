@@ -151,7 +151,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: "raftd-grow-8ff6dffd"
+  name: "raftd-grow-cf29b2f8"
   labels: {"app.kubernetes.io/instance":"raftd","app.kubernetes.io/managed-by":"Helm","app.kubernetes.io/name":"raftd"}
 spec:
   template:

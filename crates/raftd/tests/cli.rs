@@ -157,8 +157,12 @@ fn set(sequence: u64, key: &'static str, value: &'static str) -> Payload {
 
 /// Runs to its end with status 0; standard output without the hashes, and standard error.
 fn shown(arguments: &[&str]) -> (String, String) {
+    shown_with_status(arguments, 0)
+}
+
+fn shown_with_status(arguments: &[&str], status: i32) -> (String, String) {
     let output = raftd(arguments);
-    assert_eq!(output.status.code(), Some(0), "{}", text(&output.stderr));
+    assert_eq!(output.status.code(), Some(status), "{}", text(&output.stderr));
     let words = |line: &str| line.split(' ').filter(|word| !word.starts_with("hash=")).collect::<Vec<_>>().join(" ");
     let lines: Vec<String> = text(&output.stdout).lines().map(words).collect();
     (lines.join("\n"), text(&output.stderr).to_owned())
@@ -208,16 +212,16 @@ fn diff_compares_two_nodes_at_one_index() {
     let paths = [&one, &two].map(|directory| directory.path().to_str().unwrap());
     write_log(one.path(), vec![set(1, "a", "1"), set(2, "b", "2"), set(3, "c", "3"), set(4, "d", "4")]);
     write_log(two.path(), vec![set(1, "a", "1"), set(2, "b", "x"), set(3, "e", "3")]);
-    let diff = |more: &[&str]| {
+    let diff = |more: &[&str], status| {
         let fixed = ["replay", "--data-dir", paths[0], "--diff", paths[1]];
-        shown(&[&fixed, more].concat())
+        shown_with_status(&[&fixed, more].concat(), status)
     };
     let heads = |words: &str| [1, 2].map(|n| format!("dir={n} path=\"{}\" {words}", paths[n - 1])).join("\n");
 
-    let (lines, notes) = diff(&["--to", "1"]);
+    let (lines, notes) = diff(&["--to", "1"], 0);
     assert_eq!((lines, notes.as_str()), (format!("{}\nequal=true", heads("index=1 term=1 revision=1 keys=1")), ""));
 
-    let (lines, notes) = diff(&[]);
+    let (lines, notes) = diff(&[], 1);
     let expected = [
         &heads("index=3 term=1 revision=3 keys=3"),
         "key=\"b\" value_1=\"2\" mod_revision_1=2 value_2=\"x\" mod_revision_2=2",

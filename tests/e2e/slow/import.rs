@@ -240,7 +240,11 @@ fn an_import_without_feature_level_4_or_the_role_root_copies_only_keys_without_a
             let copied = ended(&ctl, &format!("import etcd {} --once --prefix {prefix}", etcd.url()), code);
             assert!(copied["exact"] == false && [&copied["keys"], &copied["leased"]] == expected, "{copied}");
         }
+
+        // Nothing would take the place of this key.
+        done(&ctl, "set l/old 1");
         ended(&ctl, &format!("import etcd {} --once --prefix l --replace", etcd.url()), 2);
+        done(&ctl, "get l/old");
     }
 }
 

@@ -7,6 +7,15 @@ use raftd_tests::patience::until;
 use raftd_tests::redis::insist;
 use raftd_tests::{Cluster, Redis};
 
+/// Also after a failure, or the scope would wait for the producer forever.
+struct StopProducer<'a>(&'a AtomicU64);
+
+impl Drop for StopProducer<'_> {
+    fn drop(&mut self) {
+        self.0.store(0, Ordering::SeqCst);
+    }
+}
+
 #[test]
 fn no_acknowledged_job_is_lost_while_leaders_are_killed() {
     let mut cluster = Cluster::start_with(3, &["--snapshot-threshold", "16KiB", "--segment-size", "64KiB"]);
@@ -26,6 +35,7 @@ fn no_acknowledged_job_is_lost_while_leaders_are_killed() {
             let mut worker = Redis::ready(&address);
             std::iter::from_fn(|| insist(&mut worker, &address, "BLPOP jobs 0")["jobs ".len()..].parse().ok()).collect()
         });
+        let stop = StopProducer(&last);
         for _ in 0..6 {
             let before = enqueued.load(Ordering::SeqCst);
             until(|| (cluster.leader(), enqueued.load(Ordering::SeqCst)), |(_, count)| *count > before + 100);
@@ -33,7 +43,7 @@ fn no_acknowledged_job_is_lost_while_leaders_are_killed() {
             cluster.node(leader).kill();
             cluster.node(leader).start();
         }
-        last.store(0, Ordering::SeqCst);
+        drop(stop);
         worker.join().unwrap()
     });
 

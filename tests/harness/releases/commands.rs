@@ -25,6 +25,7 @@ const COMMANDS: &str = r#"
     export RAFTD_CONFIG=all.toml; raftd --check-config | settings
     raftd --id 4 --data-dir d --listen 127.0.0.1:7004 --join 127.0.0.1:7001,127.0.0.1:7002 --check-config | settings
     raftd --dev --data-dir d --check-config | settings
+    raftd --id 1 --data-dir d --listen 192.0.2.1:7001 --insecure --client-cert-users=false --check-config | settings
     { raftd init made --nodes db1,db2:7002 --names db --data-dir /d && raftd init made --add-node db3 && raftd init made --add-client app && raftd init made --renew; } > /dev/null; raftd --config made/3/raftd.toml --check-config | settings
     certificates
     echo secret > password

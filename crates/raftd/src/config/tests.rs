@@ -130,8 +130,10 @@ fn the_defaults_are_the_contract() {
 
 #[test]
 fn the_warning_names_the_port_for_redis_if_only_that_is_exposed() {
-    let config = Start { flags: &format!("{MINIMAL} --redis-listen 0.0.0.0:6379"), ..Start::default() }.config();
-    assert_eq!(config.warnings(), [Warning::OpenWire { listen: address("0.0.0.0:6379") }]);
+    let config =
+        |more| Start { flags: &format!("{MINIMAL} --redis-listen 0.0.0.0:6379 {more}"), ..Start::default() }.config();
+    assert_eq!(config("--insecure").warnings(), [Warning::OpenWire { listen: address("0.0.0.0:6379") }]);
+    assert!(config("").expects_strangers() && !config("--insecure").expects_strangers());
 }
 
 /// Flags, and the problem with them; after `!`, the whole message where it blames something else.

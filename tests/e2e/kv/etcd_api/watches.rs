@@ -116,6 +116,11 @@ async fn a_removed_node_sends_its_watchers_elsewhere() {
     assert!(watcher.next().await.created);
     cluster.ctl().run(&["member", "remove", "3"]).done();
     let end = watcher.responses.next().await.unwrap_err();
+
+    // The node ends that connection. A client that insists on another is refused too.
+    let gauge = r#"raftd_network_connections{protocol="etcd",transport="plaintext"}"#;
+    until(|| http::scrape(&cluster.address(3))[gauge], |open| *open == 0.0);
+    let client = connect(&cluster.address(3)).await;
     let refusal = Watcher::open(&client, [of_key("k")]).await.responses.next().await.unwrap_err();
     for status in [end, refusal] {
         assert!(status.code == Code::Unavailable && !status.message.starts_with("etcdserver"), "{status:?}");

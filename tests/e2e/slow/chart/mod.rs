@@ -89,6 +89,7 @@ fn the_settings_in_the_compose_file_are_valid() {
     let file = document("deploy/compose.yaml");
     let pairs: Vec<_> = file.lines().filter_map(|line| line.trim().split_once(": ")).collect();
     let variables = pairs.iter().copied().filter(|(name, _)| name.starts_with("RAFTD_"));
+    let variables = variables.map(|(name, value)| (name, value.trim_matches('"')));
     let commands: Vec<_> = pairs.iter().filter(|(name, _)| *name == "command").collect();
     assert_eq!(commands.len(), 3);
     for (_, list) in commands {

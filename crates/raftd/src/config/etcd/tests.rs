@@ -162,6 +162,11 @@ fn no_restriction_is_ignored() {
     for name in flags::RESTRICTIONS.iter().chain(refused) {
         for base in ["", KUBEADM] {
             let (before, after) = (load(base).unwrap(), load(&format!("{base} --{name}=other")));
+            // Beside a certificate, these have no effect in etcd either.
+            if name.ends_with("auto-tls") && base == KUBEADM {
+                assert_eq!(after.unwrap().config, before.config, "--{name}");
+                continue;
+            }
             assert!(after.ok().is_none_or(|after| after.config != before.config), "--{name} with {base:?}");
         }
     }
