@@ -1,4 +1,4 @@
-//! Which time the deadlines of keys go by. One wrong clock must not delete them, so the voters' clocks outvote it.
+//! The time at which keys expire. One wrong clock must not delete them, so the voters' clocks outvote it.
 //!
 //! A node uses its own wall clock, unless a majority of the voters is more than [`TOLERANCE`] to one side of it. It then uses the
 //! median. This module only decides: its driver reads the clocks, and asks the other voters for theirs. Applying an entry does not
@@ -99,7 +99,7 @@ pub struct AgreedClock {
 }
 
 impl AgreedClock {
-    /// The time since 1970 that deadlines go by.
+    /// The time since 1970 for deadlines.
     #[must_use]
     pub fn time(&self, now: Reading) -> Duration {
         match self.decision {
@@ -145,7 +145,7 @@ impl AgreedClock {
         self.votes.insert(id, Vote { clock, confirmed });
     }
 
-    /// Decides anew. This node is `own_id`, and need not be among the `voters`.
+    /// Decides again. This node is `own_id`, and need not be among the `voters`.
     pub fn decide(&mut self, own_id: u64, voters: &BTreeSet<u64>, now: Reading) {
         self.votes.retain(|id, _| voters.contains(id));
         let own = Origin::of(now);

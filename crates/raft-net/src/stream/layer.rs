@@ -1,7 +1,7 @@
 //! A protocol over an accepted socket that has an end of its own, such as TLS.
 //!
 //! Many clients close with TLS's `close_notify`, and keep their socket open until the server has answered it. That message is
-//! encrypted like data, so only reading up to it shows it. The bytes that were read on the way are kept for the reader.
+//! encrypted like data, so only reading up to it shows it. The bytes before it are kept for the reader.
 
 use std::io;
 use std::pin::{Pin, pin};

@@ -20,7 +20,7 @@ impl Deadline {
         Self { limit, at: watch::Sender::new(Some(Instant::now() + limit)) }
     }
 
-    /// Waits for input however long that takes, and then begins the handshake's time anew. Pools open connections long before
+    /// Waits for input however long that takes, and then restarts the time limit. Pools open connections long before
     /// their first request. The connection may still be closed to make room for newer handshakes.
     ///
     /// # Errors
