@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use raft_core::{Entry, NodeId, Payload, Raft};
+use raft_core::{Entry, LogIndex, NodeId, Payload, Raft};
 use raft_node::cluster::Trouble;
-use raft_node::driver::LogPlace;
-use raft_node::{Answer, Failure};
+use raft_node::driver::{LogPlace, PeerEvent};
+use raft_node::{Answer, Failure, PeerMessage};
 use raft_storage::{Mark, MemDisk};
 use rand_core::{Rng, SeedableRng};
 use rand_pcg::Pcg64Mcg;
@@ -210,6 +210,61 @@ fn two_leaders_of_one_term_are_noticed_by_an_entry_that_is_on_disk_only() {
 
     let log = cluster.replica(n(1)).raft().unwrap().log();
     assert!(log.is_evicted(log.last_index()), "{} to {}", log.base(), log.last_position());
+}
+
+/// The intact server has begun a term that the majority lacks, so its first hint names an entry that the leader does not have.
+#[test]
+fn two_leaders_of_one_term_are_noticed_after_a_second_hint() {
+    let mut cluster = Cluster::formed(3, 1);
+    let all = cluster.ids();
+    all.iter().for_each(|id| kill(&mut cluster, *id));
+    let images = [n(2), n(3)].map(|id| cluster.server(id).disk.copy());
+
+    let restart = |cluster: &mut Cluster, ids: &[NodeId]| {
+        ids.iter().for_each(|id| kill(cluster, *id));
+        ids.iter().for_each(|id| start(cluster, *id));
+        assert!(cluster.run_until(|cluster| cluster.agreed_leader().is_some()));
+    };
+    restart(&mut cluster, &all);
+    cluster.write(5);
+    pass(&mut cluster, 2);
+
+    // No disk records that these are committed.
+    restart(&mut cluster, &all);
+    cluster.write(3);
+
+    all.iter().for_each(|id| kill(&mut cluster, *id));
+    start_on(&mut cluster, n(2), &images[0]);
+    start_on(&mut cluster, n(3), &images[1]);
+    pass(&mut cluster, 3);
+    cluster.write(20);
+    for _ in 0..2 {
+        restart(&mut cluster, &all[1..]);
+        pass(&mut cluster, 1);
+    }
+
+    check_rejoins(&mut cluster, n(1));
+}
+
+/// Its state at the end of the leader's log is that of its own history.
+#[test]
+fn a_server_with_the_longer_history_compares_no_state() {
+    let mut cluster = Cluster::formed(3, 1);
+    let [follower, _] = followers(&cluster);
+    cluster.write(5);
+    pass(&mut cluster, 2);
+
+    kill(&mut cluster, follower);
+    start(&mut cluster, follower);
+    assert!(cluster.step_until(|cluster| cluster.replica(follower).leader().is_some()));
+
+    // A leader with a shorter history names such an index.
+    let index = cluster.replica(follower).applied_index();
+    let compared = cluster.replica(follower).counters().states_compared;
+    let from = cluster.running(cluster.leader()).identity;
+    cluster.handle(follower, PeerEvent::Message { from, message: PeerMessage::CompareState { index } });
+
+    assert_eq!((index, cluster.replica(follower).counters().states_compared), (LogIndex(0), compared));
 }
 
 /// n5 has neither history. It gets that of n1, which cannot commit it, and then meets a leader with the other one.

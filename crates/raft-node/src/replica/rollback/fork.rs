@@ -26,8 +26,8 @@ pub(in crate::replica) struct ForkCheck {
     restored_term: Term,
     /// The latest term of which a peer has seen this disk store entries; `None` before the first handshake.
     remembered_term: Option<Term>,
-    /// The latest term whose leader has had a reply to its entries.
-    answered_term: Term,
+    /// The latest term whose leader has found where the two logs agree.
+    matched_term: Term,
     pub(in crate::replica) notices: Notices,
 }
 
@@ -53,7 +53,7 @@ impl ForkCheck {
         }
     }
 
-    /// Returns a rejection that makes a leader resend one entry, if the first `reply` to it would agree on a term that both may have
+    /// Returns a rejection that makes a leader resend one entry, if `reply` would lead it to agree on a term that both may have
     /// had apart. `stored_by_leader` returns the latest term that the leader is known to have stored.
     pub(in crate::replica) fn request_for_sample(
         &mut self,
@@ -62,10 +62,14 @@ impl ForkCheck {
         stored_by_leader: impl FnOnce() -> Term,
     ) -> Option<Message> {
         let Message { term, body: Body::AppendEntriesReply(result) } = *reply else { return None };
-        if term <= self.answered_term {
+        if term <= self.matched_term {
             return None;
         }
-        self.answered_term = term;
+
+        // The leader may lack the entry that a rejection hints at, so each further hint is in doubt too.
+        if matches!(result, AppendResult::Matched(_)) {
+            self.matched_term = term;
+        }
 
         let raft = shared.raft()?;
         let log = raft.log();
@@ -99,6 +103,12 @@ impl ForkCheck {
         let can_compare = stamp_at(log, agreed).is_some();
         let hint = log.position(agreed.index.previous()).filter(|_| is_in_doubt && can_compare)?;
         Some(Message { term, body: Body::AppendEntriesReply(AppendResult::Mismatch { prev, hint }) })
+    }
+
+    /// Whether this server had committed more before its start. A leader that names `index` as the end of its log then has another
+    /// history, or its message is old.
+    pub(in crate::replica) fn is_before_start(&self, index: LogIndex) -> bool {
+        index < self.restored_commit
     }
 
     /// Has the storage record the last committed entry that is on the disk.
@@ -142,7 +152,7 @@ impl ForkCheck {
         } else if let Body::ReadIndexReply { index, incarnation, .. } = body {
             // A read index is never below the leader's first entry, nor below what was committed before the read (§6.4).
             let position = LogPosition::new(*term, *index);
-            let is_too_low = *incarnation == shared.config.protocol.incarnation && *index < self.restored_commit;
+            let is_too_low = *incarnation == shared.config.protocol.incarnation && self.is_before_start(*index);
 
             check(position).or(is_too_low.then_some(position))
         } else {
