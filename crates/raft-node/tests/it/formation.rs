@@ -215,6 +215,39 @@ fn disk_wiped_before_formation_takes_part_with_its_new_id() {
     assert!(configuration.has(n(2), cluster.disk_id(n(2))));
 }
 
+/// Each of the two coordinators would otherwise get one of the others, and so a majority.
+#[test]
+fn a_coordinator_that_was_replaced_cannot_complete_its_cluster() {
+    let has_prepared = |cluster: &Cluster, id| {
+        let mut sent = cluster.program.sent.iter();
+        sent.any(|(from, _, message)| {
+            *from == id && matches!(message, PeerMessage::Formation(FormationState::Prepared(_)))
+        })
+    };
+    let mut cluster = Cluster::stopped(3, 1);
+    cluster.start_all();
+    assert!(cluster.step_until(|cluster| cluster.replica(n(1)).cluster().is_some()));
+
+    let from = cluster.running(n(1)).identity;
+    let is_formed = |message: &&PeerMessage| matches!(message, PeerMessage::Formation(FormationState::Formed(_)));
+    let message = cluster.program.sent.iter().map(|(_, _, message)| message).find(is_formed).unwrap().clone();
+
+    cluster.isolate(n(1));
+    cluster.crash(n(1));
+    cluster.wipe(n(1));
+    cluster.heal();
+    cluster.start(n(1));
+    cluster.program.sent.clear();
+    assert!(cluster.step_until(|cluster| has_prepared(cluster, n(1))));
+    cluster.paused.insert(n(1));
+    cluster.run_for(Duration::from_secs(1));
+
+    cluster.handle(n(2), PeerEvent::Message { from, message });
+    cluster.paused.clear();
+    assert_serves(&mut cluster);
+    assert!(cluster.logged(n(2)).contains("shares its node ID"), "{}", cluster.logged(n(2)));
+}
+
 /// With the vote of its old disk it could elect a second leader in a term, or one that misses committed entries.
 #[test]
 fn disk_wiped_after_formation_is_not_a_voter() {

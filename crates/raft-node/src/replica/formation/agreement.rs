@@ -10,7 +10,8 @@
 //! all have formed, so a lost message only costs time. Why this is safe:
 //! - only a server that has formed votes, and it forms only after all have prepared the same record;
 //! - a prepared record may be replaced, if a disk was wiped before the cluster had formed; a formed one never is;
-//! - a server that has not formed has never voted, so it may accept any formed record that names its own disk.
+//! - a server that has not formed has never voted, so it may accept a formed record that names its own disk. If it has prepared
+//!   another one, the sender must be a disk of that: the sender then never prepares it, so that it never forms.
 //!
 //! A *joining node* takes no part in the agreement: it has no list, or the cluster formed without its disk.
 //! It takes the cluster's ID and no members. So it neither campaigns nor counts until a configuration in its
@@ -49,20 +50,26 @@ pub(super) enum Step {
     Write(Formation),
 }
 
-/// Why this server cannot form a cluster with another one: their lists differ.
+/// Why this server cannot form a cluster with another one.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Obstacle {
-    theirs: Vec<u64>,
-    ours: Vec<u64>,
+pub(super) enum Obstacle {
+    /// Their lists differ.
+    OtherList { theirs: Vec<u64>, ours: Vec<u64> },
+    /// It has formed a cluster, but this server has since prepared one with another disk in its place.
+    Replaced,
 }
 
 impl std::fmt::Display for Obstacle {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let Self { theirs, ours } = self;
-        write!(
-            f,
-            "was started with `NodeConfig::cluster` listing {theirs:?}, this node with {ours:?}; make the lists equal"
-        )
+        match self {
+            Self::OtherList { theirs, ours } => write!(
+                f,
+                "was started with `NodeConfig::cluster` listing {theirs:?}, this node with {ours:?}; make the lists equal"
+            ),
+            Self::Replaced => f.write_str(
+                "shares its node ID with a newer data directory; run only one of the two, and empty the older one if it is to stay",
+            ),
+        }
     }
 }
 
@@ -119,14 +126,17 @@ impl Agreement {
                 return Ok(Step::Wait);
             }
             // If the cluster has formed without this disk, it may still join, because it has never voted.
-            let is_founder = record.disk_of(self.own) == Some(self.disk);
-            return Ok(if is_founder { self.form(record.clone()) } else { self.join(record.cluster()) });
+            if record.disk_of(self.own) != Some(self.disk) {
+                return Ok(self.join(record.cluster()));
+            }
+            let is_replaced = self.prepared.as_ref().is_some_and(|own| own.disk_of(from) != Some(disk));
+            return if is_replaced { Err(Obstacle::Replaced) } else { Ok(self.form(record.clone())) };
         }
         let theirs = listed_in(&state);
         if !theirs.iter().copied().eq(self.listed.keys().map(|id| id.as_u64())) {
             // What it sent with an earlier list is void, too.
             self.peers.remove(&from);
-            return Err(Obstacle { theirs, ours: self.listed.keys().map(|id| id.as_u64()).collect() });
+            return Err(Obstacle::OtherList { theirs, ours: self.listed.keys().map(|id| id.as_u64()).collect() });
         }
         self.peers.insert(from, (disk, state));
         Ok(self.advance(draw))
