@@ -35,7 +35,8 @@ pub(crate) fn patience_to_agree(world: &World) -> Time {
 /// All faults have ended, and clients request nothing: the servers must agree.
 pub(crate) fn converge(world: &mut World) {
     let begin = world.now;
-    let limit = begin + patience_to_agree(world);
+    // A duplicate from a lost disk ends its silence, so the wait for its replacement begins again.
+    let limit = begin.max(world.last_duplicate_at) + patience_to_agree(world);
     let step = (world.scenario.settings.election_timeout_ms * MILLIS / 2).max(50 * MILLIS);
     loop {
         world.run_until(world.now + step);

@@ -164,6 +164,8 @@ pub(crate) struct Process {
     pub(crate) archived: raft_core::LogIndex,
     /// How many snapshots have been restored for it since it started.
     pub(crate) restores: u64,
+    /// When it last took its state from a snapshot, at its start or later.
+    pub(crate) restored_at: Option<Time>,
     /// Requests for its state hash that it has missed within a command. They arrive right after its next snapshot is restored.
     pub(crate) late_comparisons: Vec<ProcessEvent>,
     /// A clock that was read before a pause and is used after it.

@@ -66,6 +66,7 @@ impl World {
             }
             let later = at + self.random.pick(&[MILLIS, 100 * MILLIS, SECONDS, 5 * SECONDS]);
             let late = later + self.random.below(SECONDS);
+            self.last_duplicate_at = self.last_duplicate_at.max(late);
             self.transmit(from, index, packet, late);
         }
     }

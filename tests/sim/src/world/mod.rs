@@ -164,6 +164,8 @@ pub(crate) struct World {
     pub(crate) clients_have_stopped: bool,
     /// The bytes of the largest snapshot so far.
     pub(crate) largest_snapshot: u64,
+    /// When the latest duplicate of a message arrives.
+    pub(crate) last_duplicate_at: Time,
     /// The first violation.
     pub(crate) violation: Option<Violation>,
 }
@@ -199,6 +201,7 @@ impl World {
             is_healed: false,
             clients_have_stopped: false,
             largest_snapshot: 0,
+            last_duplicate_at: 0,
             violation: None,
             scenario,
         };

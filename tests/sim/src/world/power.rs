@@ -150,6 +150,7 @@ impl World {
         }
         let mut process = Box::new(Process {
             number,
+            restored_at: server.replica().raft().and_then(|raft| raft.snapshot()).map(|_| self.now),
             password_jobs: server.with_service(|service, _| service.password_jobs()),
             server,
             search: Vec::new(),

@@ -173,6 +173,7 @@ impl World {
         if let Some(machine) = restored_machine(&event) {
             self.node_mut(node).note_restored(machine.store());
             process.restores += 1;
+            process.restored_at = Some(self.now);
             self.coverage.add(Count::RestoredWithin, process.store().is_applying().into());
             self.coverage.add(Count::RedisBatchRestored, machine.redis().has_unfinished_batch().into());
         }

@@ -52,7 +52,9 @@ impl World {
     }
 
     pub(crate) fn inject_twins(&mut self) {
-        let Some((first, second)) = self.pair() else { return };
+        // Until something is committed, the second machine would rightly form a cluster of its own with the others.
+        let Some((first, second)) = self.pair().filter(|_| self.checkers.ledger.length() > 0) else { return };
+
         self.twins.is_second_reached = true;
         self.checkers.alarms.note_everywhere(Circumstance::ReplacedDisk);
         self.cut_off_for_twins(&[first]);

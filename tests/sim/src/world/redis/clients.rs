@@ -38,14 +38,21 @@ struct Connection {
     is_resuming: bool,
     /// Whether it has lost one since its last `EXEC`.
     has_lost_watches: bool,
+    /// When an executor has last sent it anything.
+    heard_at: Time,
     unread: Vec<u8>,
     calls: VecDeque<Call>,
 }
 
 impl Connection {
-    fn exposure(&self, role: Role) -> Exposure {
+    fn exposure(&self, world: &World, role: Role) -> Exposure {
         let only_waits = matches!(role, Role::Worker) && self.calls.len() <= 1 && !self.way.is_half_closed;
-        if only_waits { Exposure::Nothing } else { Exposure::Something }
+
+        // A snapshot does not say which worker has got a job.
+        let restored_at = world.leader().and_then(|leader| world.node(leader).process.as_ref()?.restored_at);
+        let may_have_missed_job = !self.calls.is_empty() && restored_at.is_some_and(|at| at > self.heard_at);
+
+        if only_waits && !may_have_missed_job { Exposure::Nothing } else { Exposure::Something }
     }
 
     /// Whether its client still expects something that Redis would give it. A half-close ends the wait for a job.
@@ -178,6 +185,7 @@ impl Redis {
             way,
             is_resuming: false,
             has_lost_watches: false,
+            heard_at: world.now,
             unread: Vec::new(),
             calls: VecDeque::new(),
         })
@@ -230,7 +238,7 @@ impl Redis {
             return;
         }
 
-        let exposure = connection.exposure(self.client(client).role);
+        let exposure = connection.exposure(world, self.client(client).role);
         if !self.may_resume(world, &connection.way, &connection.calls, exposure) {
             connection.abandon(world, client);
             return self.pause(world, client);
@@ -257,7 +265,7 @@ impl Redis {
         };
 
         if !goes_on && connection.is_wanted() && !world.is_healed {
-            let exposure = connection.exposure(self.client(client).role);
+            let exposure = connection.exposure(world, self.client(client).role);
             self.judge_interruption(world, connection.way.home, exposure, &format_args!("r{client} is disconnected"));
         }
 
@@ -280,6 +288,9 @@ impl Redis {
     /// Returns whether the connection goes on.
     fn receive(&mut self, world: &mut World, client: usize, connection: &mut Connection, dispatch: Dispatch) -> bool {
         let Dispatch { delivery, notice } = dispatch;
+        if delivery.close.is_none() {
+            connection.heard_at = world.now;
+        }
         if matches!(notice, Some(Notice::Checkpoint(_))) && std::mem::take(&mut connection.is_resuming) {
             world.coverage.count(Count::RedisResumed);
             world.coverage.add(Count::RedisResumedInFlight, (!connection.calls.is_empty()).into());
