@@ -162,6 +162,10 @@ fn what_etcdctl_prints_is_imported_and_what_is_left_out_is_named() {
         let refused = import(&target.ctl(), &[], &printed(&[flag]));
         assert!(refused.code == 2 && refused.text().contains(advice), "{refused:?}");
     }
+    for flag in ["--replace", "--merge"] {
+        let refused = import(&target.ctl(), &[flag, "--prefix", "app/color"], &printed(&["--keys-only"]));
+        assert!(refused.code == 2 && refused.text().contains("without --keys-only"), "{refused:?}");
+    }
 }
 
 #[test]

@@ -122,8 +122,12 @@ impl ImportFile {
             progress.update(|| format!("checked {}", counted(checked.found.keys, "key")));
         }
 
-        if checked.found.keys > 1 && checked.found.without_value == checked.found.keys {
-            return Err(self.source.error("no key has a value; repeat `etcdctl get` without --keys-only"));
+        // etcd writes an empty value like a missing one. A single key may well be empty, but must not blank a value on that guess.
+        let least_keys = if matches!(self.existing, Existing::Deleted | Existing::Overwritten) { 1 } else { 2 };
+        if checked.found.keys >= least_keys && checked.found.without_value == checked.found.keys {
+            return Err(self.source.error(
+                "no key has a value; repeat `etcdctl get` without --keys-only, or use `import etcd` if the values are empty",
+            ));
         }
         Ok(checked)
     }
