@@ -89,8 +89,10 @@ fn a_redis_client_may_begin_with_any_line_of_text() {
 
 #[test]
 fn a_connection_may_idle_before_its_first_command_also_behind_a_proxy() {
-    let cluster =
-        Cluster::start_with(1, &["--handshake-timeout=1s", "--trusted-proxies=127.0.0.1", "--protocols=redis"]);
+    let cluster = Cluster::start_with(
+        1,
+        &["--handshake-timeout=1s", "--trusted-proxies=127.0.0.1", "--protocols=redis", "--insecure"],
+    );
     let address = cluster.address(1);
     Redis::ready(&address);
     let open = |beginning: &str| {

@@ -1,6 +1,8 @@
 //! A node gives no data to another host that has not proven who it is, unless `insecure` is set.
 
 use std::fs;
+use std::io::{BufRead, BufReader, Write};
+use std::net::TcpStream;
 
 use raft_node::{Node, NodeConfig, StartError, Typed};
 use raftd_hosts::{Host, address};
@@ -11,7 +13,7 @@ use raftd_tests::patience::{PATIENCE, until};
 use raftd_tests::programs::folder;
 use raftd_tests::shorthand::{done, ended, text};
 use raftd_tests::sites::{Sites, ctl, endpoint, member};
-use raftd_tests::{Ctl, Redis};
+use raftd_tests::{Cluster, Ctl, Redis};
 
 use super::library::Counter;
 
@@ -93,6 +95,23 @@ fn without_users_other_hosts_get_no_data_in_any_protocol_and_learn_the_cure() {
         sites.hosts().on(1, || done(&ctl(&[1]), &format!("auth enable --new-password-file {}", password.display())));
         until(|| text(&stranger, "status"), |status| !status.contains("--insecure"));
     });
+}
+
+#[test]
+fn a_listed_proxy_that_does_not_name_a_local_client_is_another_host() {
+    let mut cluster = Cluster::new(1, &["--trusted-proxies=127.0.0.1", "--protocols=redis"]);
+    cluster.start_all();
+    let ask = |header: &str| {
+        let mut stream = TcpStream::connect(cluster.address(1)).unwrap();
+        stream.write_all(format!("{header}SET secret 1\r\n").as_bytes()).unwrap();
+        BufReader::new(stream).lines().next().unwrap().unwrap()
+    };
+
+    until(|| ask("PROXY TCP4 127.0.0.1 127.0.0.1 1234 7001\r\n"), |reply| reply == "+OK");
+    for header in ["", "PROXY UNKNOWN\r\n", "PROXY TCP4 192.0.2.1 127.0.0.1 1234 7001\r\n"] {
+        assert!(ask(header).contains("--insecure"), "{header}");
+    }
+    assert!(ended(&cluster.ctl_of(1), "get secret", DENIED)["message"].as_str().unwrap().contains("--insecure"));
 }
 
 #[test]

@@ -103,7 +103,7 @@ impl ProtocolRouter {
         let dialing = self.tls.peers.clone().filter(|_| self.config.peer_tls >= TlsMode::Dial);
         network.peer_encryption = dialing.map(|context| Arc::new(context) as Arc<dyn Encryption>);
         network.is_behind_proxy = !self.config.trusted_proxies.is_empty();
-        // A proxy on this host may pass on other hosts without naming them.
+        // A node behind a proxy may be reached through others too, which it does not know.
         let refuses_other_hosts = !self.config.is_insecure && !network.is_behind_proxy;
         // With plaintext passwords, the operator vouches for all who can reach the port.
         network.authenticates_peers =
@@ -123,15 +123,14 @@ impl ProtocolRouter {
             Detected::in_stream(stream).await
         };
 
-        let mut host = if stream.socket().is_within_host() { Host::Own } else { Host::Other };
         let is_proxy = self.config.trusted_proxies.iter().any(|proxies| proxies.contains(&from.ip().to_canonical()));
         let has_header = is_proxy && detect(&mut stream).await? == Detected::Proxy;
-        if has_header && let Some(client) = read_proxy_header(&mut stream).await? {
-            *from = client;
-            if !client.ip().to_canonical().is_loopback() {
-                host = Host::Other;
-            }
-        }
+        let client = if has_header { read_proxy_header(&mut stream).await? } else { None };
+
+        // A proxy that does not name its client may pass on any host.
+        let is_passed_on = is_proxy && client.is_none_or(|client| !client.ip().to_canonical().is_loopback());
+        let host = if stream.socket().is_within_host() && !is_passed_on { Host::Own } else { Host::Other };
+        *from = client.unwrap_or(*from);
         let from = *from;
 
         let (mut caller, mut proof) = (Caller::at(from), Proof::Plaintext);
@@ -149,10 +148,6 @@ impl ProtocolRouter {
         }
 
         let detected = if is_redis_port { Detected::Redis } else { detect(&mut stream).await? };
-        // A proxy for HTTP names its clients in each request, if at all.
-        if is_proxy && !has_header && matches!(detected, Detected::Http1 | Detected::Http2) {
-            host = Host::Other;
-        }
         let mut arrival = Arrival::new(&self.config, serves, proof, host);
         arrival.listener = redis_port.unwrap_or(arrival.listener);
         caller.needs_users = arrival.is_stranger;

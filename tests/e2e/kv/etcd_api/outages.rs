@@ -124,7 +124,7 @@ async fn a_removed_member_sends_its_connected_clients_away() {
 /// Behind a proxy, the API is served only if the cluster has users.
 #[test]
 fn a_member_that_cannot_know_of_users_yet_sends_clients_elsewhere() {
-    let mut cluster = Cluster::new(2, &["--trusted-proxies", "127.0.0.1"]);
+    let mut cluster = Cluster::new(2, &["--trusted-proxies", "127.0.0.1", "--insecure"]);
     let address = cluster.address(1);
     let read = || post(&address, "/v3/kv/range", &[], r#"{"key": "aw=="}"#).unwrap().0;
 

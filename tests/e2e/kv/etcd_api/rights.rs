@@ -5,6 +5,7 @@ use raftd_tests::Cluster;
 use raftd_tests::etcd::connect;
 use raftd_tests::etcd_bulk::{put_op, range_op, txn_of, txn_op};
 use raftd_tests::etcd_calls::*;
+use raftd_tests::patience::PATIENCE;
 
 use crate::security::users::{SECRET, password_file, secured, user};
 
@@ -114,4 +115,22 @@ async fn nested_operations_and_open_ended_watches_need_their_rights() {
 
     let mut watcher = Watcher::open(&alice, [WatchCreateRequest { range_end: ALL, ..of_key("app/1") }]).await;
     assert!(watcher.next().await.cancel_reason.ends_with("permission denied"));
+}
+
+#[tokio::test]
+async fn the_stream_of_another_host_ends_when_users_are_disabled() {
+    let mut cluster = secured(1);
+    cluster.kill_all();
+    cluster.set_flags(&["--trusted-proxies=127.0.0.1", "--protocols=etcd"]);
+    cluster.start_all();
+    let root = user(&cluster, "root").with("--timeout", "60s");
+    root.run(&["set", "app/a", "1"]).done();
+
+    let mut watcher = Watcher::open(&log_in(&cluster, "alice").await, [of_key("app/a")]).await;
+    assert!(watcher.next().await.created);
+    root.run(&["auth", "disable"]).done();
+
+    // The watch may be cancelled first. Its stream could still take others.
+    let end = async { while let Ok(Some(_)) = watcher.responses.next().await {} };
+    tokio::time::timeout(PATIENCE, end).await.expect("the stream ends");
 }
