@@ -38,7 +38,7 @@ struct Connection {
     is_resuming: bool,
     /// Whether it has lost one since its last `EXEC`.
     has_lost_watches: bool,
-    /// When an executor has last sent it anything.
+    /// When an executor has last confirmed a step.
     heard_at: Time,
     unread: Vec<u8>,
     calls: VecDeque<Call>,
@@ -288,7 +288,7 @@ impl Redis {
     /// Returns whether the connection goes on.
     fn receive(&mut self, world: &mut World, client: usize, connection: &mut Connection, dispatch: Dispatch) -> bool {
         let Dispatch { delivery, notice } = dispatch;
-        if delivery.close.is_none() {
+        if matches!(notice, Some(Notice::Checkpoint(_))) {
             connection.heard_at = world.now;
         }
         if matches!(notice, Some(Notice::Checkpoint(_))) && std::mem::take(&mut connection.is_resuming) {
