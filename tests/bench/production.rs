@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, bail, ensure};
 use bytes::Bytes;
 use clap::{Parser, ValueEnum};
-use kv_client::{Client, ClientConfig, Credentials, Options, Password, Tls};
+use kv_client::{Client, ClientBuilder, Credentials, Password, Tls};
 use raftd_local::certificates;
 use raftd_tests::http::scrape;
 use raftd_tests::{Cluster, bench};
@@ -139,9 +139,9 @@ fn quartiles(values: impl Iterator<Item = f64>, decimals: usize) -> String {
 }
 
 fn prepare(part: Part, is_on: bool) -> Result<Setup> {
-    let (cluster, options) = start(is_on.then_some(part))?;
+    let (cluster, builder) = start(is_on.then_some(part))?;
     let non_member = (part == Part::Flood).then(|| Cluster::start(1));
-    let connect = |_| Client::with_options(ClientConfig::new(cluster.endpoints()), options.clone());
+    let connect = |_| builder.clone().build();
     let runtime = runtime()?;
     let clients = (0..CONNECTIONS).map(connect).collect::<Result<Vec<_>, _>>()?;
 
@@ -202,14 +202,15 @@ fn runtime() -> Result<Runtime> {
 }
 
 /// Starts a cluster with a feature. Each node has a second port, where the bench reads its metrics without TLS.
-fn start(feature: Option<Part>) -> Result<(Cluster, Options)> {
-    let (mut cluster, mut options) = (Cluster::new(NODES, &[]), Options::default());
+fn start(feature: Option<Part>) -> Result<(Cluster, ClientBuilder)> {
+    let mut cluster = Cluster::new(NODES, &[]);
+    let mut builder = Client::builder(cluster.endpoints());
     let mut shared = vec!["--cluster".to_owned(), cluster.list().to_owned()];
     if feature == Some(Part::Tls) {
         certificates::create(cluster.folder())?;
         shared.extend(certificates::server_flags(cluster.folder()));
         let [ca, certificate, key] = ["ca.pem", "root.pem", "root-key.pem"].map(|name| cluster.folder().join(name));
-        options.tls = Some(Tls::from_files(&ca, Some((&certificate, &key)))?);
+        builder = builder.tls(Tls::from_files(&ca, Some((&certificate, &key)))?);
     }
 
     for id in cluster.ids() {
@@ -220,9 +221,9 @@ fn start(feature: Option<Part>) -> Result<(Cluster, Options)> {
     cluster.start_all();
 
     if feature == Some(Part::Users) {
-        options.credentials = Some(enable_users(&cluster)?);
+        builder = builder.credentials(enable_users(&cluster)?);
     }
-    Ok((cluster, options))
+    Ok((cluster, builder))
 }
 
 fn enable_users(cluster: &Cluster) -> Result<Credentials> {

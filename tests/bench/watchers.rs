@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Result;
-use kv_client::{Client, Watch, WatchRequest};
-use kv_store::api::WatchTarget;
+use kv_client::{Client, KeysWatch, KeysWatchRequest};
 use raftd_tests::Cluster;
 use tokio::task::JoinSet;
 
@@ -31,14 +30,14 @@ fn main() -> Result<()> {
 }
 
 /// Starts watches of different keys, and waits until all have started.
-async fn watch(address: &str, watches: u64, clients: u64) -> Result<Vec<Watch>> {
+async fn watch(address: &str, watches: u64, clients: u64) -> Result<Vec<KeysWatch>> {
     let connect = |_| Client::builder([address]).timeout(Duration::from_secs(60)).build();
     let clients = (0..clients).map(connect).collect::<Result<Vec<_>, _>>()?;
 
     let mut starting = JoinSet::new();
     for (number, client) in (0..watches).zip(clients.into_iter().cycle()) {
-        let target = WatchTarget::Key(format!("other/{number:08}").into());
-        starting.spawn(async move { Ok(client.watch(WatchRequest { target, from: None, previous: false }).await?) });
+        let request = KeysWatchRequest::key(format!("other/{number:08}"));
+        starting.spawn(async move { Ok(client.watch_keys(request).await?) });
     }
     starting.join_all().await.into_iter().collect()
 }

@@ -43,3 +43,8 @@ pub use stalled::Stalled;
 #[cfg(doctest)]
 #[doc = include_str!("../../crates/raftd/README.md")]
 struct ReadmeOfRaftd;
+
+/// A program that follows the last release's user docs keeps working.
+#[cfg(doctest)]
+#[doc = include_str!("../compat/examples.md")]
+struct ExamplesOfLastRelease;

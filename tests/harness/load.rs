@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use kv_client::{Client, ClientConfig, Consistency, Item, Options, ScanRequest};
+use kv_client::{Client, ClientBuilder, Consistency, Item, ScanRequest};
 use tokio::runtime::Runtime;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -50,14 +50,18 @@ impl Load {
     /// # Panics
     /// If the endpoints are invalid.
     pub fn start(endpoints: &[String], timeout: Duration) -> Self {
-        Self::start_with(endpoints, timeout, &Options::default())
+        Self::start_with(endpoints, timeout, |builder| builder)
     }
 
-    /// As [`Load::start`], with options for the clients.
+    /// As [`Load::start`], with further settings for the clients.
     ///
     /// # Panics
     /// As [`Load::start`].
-    pub fn start_with(endpoints: &[String], timeout: Duration, options: &Options) -> Self {
+    pub fn start_with(
+        endpoints: &[String],
+        timeout: Duration,
+        configure: impl Fn(ClientBuilder) -> ClientBuilder,
+    ) -> Self {
         let runtime = Runtime::new().expect("the system can start threads");
         let keys = Mutex::new(vec![Written::default(); WRITERS * KEYS_OF_EACH]);
         let state = Arc::new(State { keys, acknowledged: watch::Sender::new(0), is_over: AtomicBool::new(false) });
@@ -65,8 +69,7 @@ impl Load {
             // The clients start at different nodes.
             let (mut endpoints, first) = (endpoints.to_vec(), number % endpoints.len());
             endpoints.rotate_left(first);
-            Client::with_options(ClientConfig { timeout, ..ClientConfig::new(endpoints) }, options.clone())
-                .expect("the endpoints are valid")
+            configure(Client::builder(endpoints).timeout(timeout)).build().expect("the endpoints are valid")
         };
         let mut tasks = JoinSet::new();
         for writer in 0..WRITERS {

@@ -1,5 +1,6 @@
 //! Stops one thread of a server, while the others continue.
 
+use std::assert_matches;
 use std::fs;
 
 use nix::errno::Errno;
@@ -38,7 +39,7 @@ impl Stalled {
     /// If something else happens to the thread.
     pub fn wait_for_exit(self) {
         let status = waitpid(self.0, Some(WaitPidFlag::__WALL));
-        assert!(matches!(status, Ok(WaitStatus::Exited(..))), "{status:?}");
+        assert_matches!(status, Ok(WaitStatus::Exited(..)));
     }
 }
 

@@ -25,15 +25,6 @@ fn modules_import_each_other_in_one_direction() {
     }
 }
 
-/// `imports` leaves out the crate's root, which exports the released types.
-#[test]
-fn only_the_root_of_raftctl_imports_its_released_types() {
-    let imports = imports(&workspace_root().join("crates/raftctl/src"));
-    assert!(imports["compat"].contains("commands"), "the released types are conversions of the commands");
-    let importers: Vec<_> = imports.keys().filter(|module| imports[*module].contains("compat")).collect();
-    assert!(importers.is_empty(), "{importers:?} must use the types in commands/ instead");
-}
-
 #[test]
 fn only_the_server_of_raftd_imports_its_gateways() {
     let imports = imports(&workspace_root().join("crates/raftd/src"));
@@ -94,8 +85,8 @@ fn imports(folder: &Path) -> Imports {
     let mut imports = Imports::new();
     for file in files.iter().filter(|file| !file.to_str().unwrap().ends_with("tests.rs")) {
         let name = module(file);
-        // The root knows all of them, and former names point to the new ones.
-        if ["lib", "main", "mod", "tests", "former_names"].contains(&name.as_str()) {
+        // The root knows all of them.
+        if ["lib", "main", "mod", "tests"].contains(&name.as_str()) {
             continue;
         }
         let text = std::fs::read_to_string(file).unwrap();

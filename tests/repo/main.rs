@@ -4,7 +4,6 @@
 mod book;
 mod documentation;
 mod drivers;
-mod first_release;
 mod import_direction;
 mod notices;
 mod python_programs;

@@ -54,7 +54,7 @@ struct Release {
     commit: String,
 }
 
-/// Upgrades a cluster from each release to this tree, under load. Returns the exit status of the first test that fails.
+/// Upgrades a cluster from each release to this tree. Returns the exit status of the first test that fails.
 ///
 /// # Errors
 /// If a release cannot be built, or cargo cannot be run.
@@ -76,20 +76,33 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Upgrades from a version, a commit or a folder with programs.
+/// Upgrades from a version, a commit or a folder with programs. Only the releases before the last one need not do so node by node.
 fn upgrade(from: &str) -> Result<ExitCode> {
-    let upgrade_cluster = |programs: &Path| run_program("upgrade", &["run".to_owned(), argument(programs)?]);
-    if has_programs(from) {
-        return upgrade_cluster(&std::path::absolute(from)?);
+    let commit = (!has_programs(from)).then(|| resolve(from)).transpose()?;
+    let programs = match &commit {
+        Some(commit) => build_release(commit)?,
+        None => std::path::absolute(from)?,
+    };
+    let is_superseded =
+        recorded_releases()?.iter().rev().skip(1).any(|release| Some(&release.commit) == commit.as_ref());
+
+    let mut checks = vec![("upgrade", "all-at-once", programs.clone())];
+    if !is_superseded {
+        checks.push(("upgrade", "run", programs));
+    }
+    if let Some(commit) = commit
+        && has_library(&commit)?
+    {
+        checks.push(("library", if is_superseded { "check-data" } else { "check" }, build_library(&commit)?));
     }
 
-    let commit = resolve(from)?;
-    let code = upgrade_cluster(&build_release(&commit)?)?;
-    if code != ExitCode::SUCCESS || !has_library(&commit)? {
-        return Ok(code);
+    for (program, check, old) in checks {
+        let code = run_program(program, &[check.to_owned(), argument(&old)?])?;
+        if code != ExitCode::SUCCESS {
+            return Ok(code);
+        }
     }
-
-    run_program("library", &["check".to_owned(), argument(&build_library(&commit)?)?])
+    Ok(ExitCode::SUCCESS)
 }
 
 /// Whether the commit is a release with which [`LIBRARY`] can be built.

@@ -26,14 +26,14 @@ use crate::net::tls::Tls;
 #[derive(Clone, Debug)]
 #[must_use]
 pub struct ClientBuilder {
-    pub(crate) config: ClientConfig,
-    pub(crate) tls: Option<Tls>,
-    pub(crate) credentials: Option<Credentials>,
-    pub(crate) allows_plaintext_passwords: bool,
-    pub(crate) is_one_shot: bool,
-    pub(crate) is_relayed: bool,
+    config: ClientConfig,
+    tls: Option<Tls>,
+    credentials: Option<Credentials>,
+    allows_plaintext_passwords: bool,
+    is_one_shot: bool,
+    is_relayed: bool,
     /// A server in this process that takes the place of the first endpoint.
-    pub(crate) in_process: Option<raft_net::InProcess>,
+    in_process: Option<raft_net::InProcess>,
 }
 
 impl Client {
@@ -42,8 +42,13 @@ impl Client {
     /// The client learns the leader's address from the nodes, so one endpoint is enough while that node is up. Local reads go to
     /// the first endpoint. If the first endpoint is a socket (`unix:PATH`), the client stays with that node.
     pub fn builder(endpoints: impl IntoIterator<Item = impl Into<String>>) -> ClientBuilder {
-        let config = ClientConfig::new(endpoints);
-        ClientBuilder {
+        ClientConfig::new(endpoints).into()
+    }
+}
+
+impl From<ClientConfig> for ClientBuilder {
+    fn from(config: ClientConfig) -> Self {
+        Self {
             config,
             tls: None,
             credentials: None,

@@ -78,11 +78,6 @@ impl Error {
         Self { message, maybe_applied: true, ..self }
     }
 
-    /// Whether the server may not know the request at all, as opposed to denying or refusing it.
-    pub(crate) fn is_unknown_request(&self) -> bool {
-        self.kind == ErrorKind::Invalid && self.cause.is_none()
-    }
-
     pub(crate) fn compacted(message: impl Into<String>, oldest: Revision) -> Self {
         Self { oldest: Some(oldest), ..Self::new(ErrorKind::Compacted, message) }
     }

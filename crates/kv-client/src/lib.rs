@@ -50,7 +50,6 @@ mod api;
 mod builder;
 mod call;
 mod client;
-mod compat;
 mod config;
 mod error;
 #[doc(hidden)]
@@ -72,7 +71,7 @@ pub use api::kv::{GetResponse, SetOptions};
 pub use api::lease::{Lease, LeaseDetails, Leases};
 pub use api::lock::Lock;
 pub use api::range::{Page, Range, ScanRequest};
-pub use api::txn::{OpResponse, TxnResponse};
+pub use api::txn::{OpResponse, TransactionResponse, TxnResponse};
 pub use api::{Detailed, WriteResponse};
 pub use builder::ClientBuilder;
 pub use client::Client;
@@ -82,7 +81,8 @@ pub use net::credentials::Credentials;
 pub use net::tls::Tls;
 #[doc(hidden)]
 pub use raft_net::{host_of, socket_path};
-pub use watch::keys_watch::{KeysNotice, KeysWatch, KeysWatchRequest};
+pub use watch::keys_watch::KeysWatch;
+pub use watch::request::{KeysNotice, KeysWatchRequest};
 pub use watch::stream::{StreamMessage, WatchId, WatchStream};
 
 // The types of the store that appear in calls, so that a program needs no other crate.
@@ -93,17 +93,11 @@ pub use kv_store::auth::{
 pub use kv_store::ops::{
     Compare, Condition, Get, KeyChange, KeyValue, LeaseEnd, Op, OpResult, Page as OpPage, Put, PutLease, Txn,
 };
+pub use kv_store::{Comparison, Operation, OperationResult, Transaction};
 pub use kv_store::{
     Details, Expiry, Item, Keys, LeaseChoice, LeaseId, LeaseInfo, LevelBlocker, LevelStatus, MemberAddresses,
     NodeMemory, NodeStatistics, Refusal, Relation, Revision, StateHash, Test,
 };
-
-// The older ways, and their types.
-#[allow(deprecated, reason = "they are for earlier programs")]
-pub use compat::{Got, Transacted, Written};
-pub use compat::{Notice, Options, TransactionResponse, Watch, WatchRequest};
-pub use kv_store::api::{WatchEvent, WatchTarget};
-pub use kv_store::{Comparison, Operation, OperationResult, Transaction};
 
 /// What a gateway needs to pass on results of any size. Not for other programs: it may change in any release.
 #[doc(hidden)]

@@ -39,7 +39,7 @@ impl Removal {
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         let fields = (self.index, self.is_shared, &self.store_keys, &self.redis_pairs, &self.shrunk_heads);
-        let body = postcard::to_extend(&fields, Vec::new()).expect("a vector has room");
+        let body = postcard::to_vec(&fields).expect("a vector has room");
         [&MAGIC[..], &(body.len() as u64).to_le_bytes(), &xxh3_64(&body).to_le_bytes(), &body].concat()
     }
 

@@ -16,7 +16,7 @@ use redis_state::{Progress, State};
 
 pub use self::restoring::MachineCheck;
 
-const _: () = assert!(redis_state::FIELD_EXPIRY_LEVEL <= FEATURE_LEVEL);
+const _: () = assert!(redis_state::WRITER_LEVEL <= FEATURE_LEVEL);
 
 /// The feature level from which the log reuses its files.
 const REUSED_SEGMENTS_LEVEL: u32 = 8;
@@ -141,10 +141,6 @@ impl StateMachine for KvMachine {
     type Snapshot = SnapshotCursor;
     type Reply = Reply;
 
-    fn may_return_to_first_release() -> bool {
-        true
-    }
-
     fn level_of_reused_segments() -> Option<u32> {
         Some(REUSED_SEGMENTS_LEVEL)
     }
@@ -160,8 +156,6 @@ impl StateMachine for KvMachine {
     fn apply_slice(&mut self, index: LogIndex, stamp: ClusterTime, command: &Bytes, effort: usize) -> Option<Reply> {
         self.was_redis = self.is_for_redis(command);
         Some(Reply(if self.was_redis {
-            // A machine that was restored or cloned has not seen the raise.
-            self.redis.set_feature_level(self.feature_level());
             self.store.skip_entry(index.0);
             PartReply::Redis(self.redis.apply(command))
         } else {
@@ -224,7 +218,6 @@ impl StateMachine for KvMachine {
 
     fn raise_feature_level(&mut self, level: u32) {
         self.store.raise_feature_level(level);
-        self.redis.set_feature_level(self.feature_level());
     }
 
     fn revision(&self) -> u64 {

@@ -6,20 +6,15 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use kv_store::auth::{Identity, Right};
-use kv_store::protocol::{AnnexListing, AnyRead, ApiCall, BackupLabel, LogRequest, PinId, UserCall, session_of_write};
+use kv_store::protocol::{AnnexListing, AnyRead, ApiCall, BackupLabel, LogRequest, PinId, UserCall};
 use kv_store::{ReadOptions, Revision};
-use raft_core::{ClusterTime, Instant};
+use raft_core::Instant;
 use raft_node::ConnectionId;
 use raft_node::driver::ClientName;
 
 use crate::audit::Audit;
 use crate::latencies::{CallKind, Receipt};
 use crate::waits::{Arrival, Waited};
-
-/// A shorter attempt under overload would most likely end in doubt.
-const LEAST_ATTEMPT: Duration = Duration::from_secs(1);
-/// Clients up to release 0.1.4 give their first two attempts at most 2 s and 4 s, and a few round trips.
-const MAX_EARLY_ATTEMPT: Duration = Duration::from_millis(4_500);
 
 /// A request. A watch has the ID of the request that started it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -106,21 +101,6 @@ impl PendingRequest {
     pub(crate) fn client(&self) -> ClientName {
         let origin = self.origin.map_or(0, |origin| BuildHasherDefault::<DefaultHasher>::new().hash_one(origin));
         ClientName { connection: self.id.connection.0, origin }
-    }
-
-    /// Whether this is a write that has used up much of its attempt, and whose client has time for another. Clients up to
-    /// release 0.1.4 give their first attempt only a quarter of their timeout.
-    pub(crate) fn has_another_attempt(&self, now: Instant, time: ClusterTime) -> bool {
-        let Some(PendingRead::Write(envelope)) = &self.read else { return false };
-        let Some(session) = session_of_write(envelope) else { return false };
-
-        let attempt = self.deadline.since(self.receipt.at);
-        let left = Duration::from_nanos(session.deadline.0.saturating_sub(time.0));
-        let beyond_attempt = left.saturating_sub(self.deadline.since(now));
-
-        // A client's estimate of cluster time runs ahead after an outage, so its deadline alone does not show more time.
-        let is_last = attempt > MAX_EARLY_ATTEMPT || beyond_attempt < attempt / 4 || left < LEAST_ATTEMPT.min(attempt);
-        now.since(self.receipt.at) > attempt / 3 && !is_last
     }
 
     pub(crate) fn arrival(&self) -> Arrival {

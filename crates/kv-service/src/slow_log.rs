@@ -213,7 +213,7 @@ mod tests {
     fn a_flood_of_slow_requests_takes_few_lines_and_the_next_line_counts_the_rest() {
         let mut log = SlowLog::default();
         let mut note = |at_ms| {
-            let read = AnyRead::V1 { query: Query::Get { key: vec![0; 4_096].into() }, details: false };
+            let read = AnyRead::Plain { query: Query::Get { key: vec![0; 4_096].into() }, details: false };
             let now = Instant::default().after(Duration::from_millis(at_ms));
             log.note_slow(
                 Arrival {

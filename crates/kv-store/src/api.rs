@@ -3,9 +3,9 @@
 //!
 //! A wire format: variants are only ever appended.
 
+pub use crate::plain::{WatchEvent, WatchTarget};
 pub use crate::protocol::{
     Backup, BackupPart, BackupPlace, Consistency, LeaderChange, Leadership, MemberAddress, MemberChange, Members,
     NodeAddress, NodeStatus, Push, PushBody, Request, RequestBody, RequestError, RequestErrorKind, Response,
     ResponseBody,
 };
-pub use crate::v1::{WatchEvent, WatchTarget};

@@ -1,13 +1,12 @@
 //! Writing postcard, and reading binary layouts.
 
 use bytes::Bytes;
-use postcard::ser_flavors::Size;
 use serde::Serialize;
 
 /// `fields` in postcard, allocated once.
 pub(crate) fn encoded(fields: &(impl Serialize + ?Sized)) -> Bytes {
-    let size_bytes = postcard::serialize_with_flavor(fields, Size::default()).expect("counting cannot fail");
-    postcard::to_extend(fields, Vec::with_capacity(size_bytes)).expect("only memory is written to").into()
+    let size_bytes = postcard::serialized_size(fields).expect("counting cannot fail");
+    postcard::serialize_with_flavor(fields, Vec::with_capacity(size_bytes)).expect("only memory is written to").into()
 }
 
 /// The bytes left to read. `None` means that there are not enough.
@@ -80,5 +79,16 @@ mod tests {
                 assert_eq!(read, postcard::take_from_bytes::<u64>(&bytes).ok(), "{bytes:?}");
             }
         }
+    }
+}
+
+/// Bytes that cannot be decoded.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("it is cut short, too deeply nested, or of a later release")]
+pub struct Unreadable;
+
+impl<A, B> From<postcard::DeserializerError<A, B>> for Unreadable {
+    fn from(_: postcard::DeserializerError<A, B>) -> Self {
+        Self
     }
 }

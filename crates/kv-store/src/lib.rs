@@ -19,7 +19,7 @@
 //!
 //! # Two kinds of request
 //! [`ops`] is the model: operations on keys, prefixes and ranges, with transactions that nest. [`Command`] and [`Query`] are the
-//! requests of the first release. They can express less, but every server understands them, so clients use them where they can.
+//! plain requests. They can express less, but are shorter and faster, so clients use them where they can.
 //!
 //! # The way of an entry
 //! 1. **Decoding** (`protocol`). The entry's bytes are read without copying. Other bytes are refused, never a panic: all
@@ -66,18 +66,17 @@
 pub mod api;
 pub mod auth;
 mod compaction;
-mod compat;
 mod encoding;
 mod execute;
 mod machine;
 mod model;
 pub mod ops;
+mod plain;
 #[doc(hidden)]
 pub mod protocol;
 mod session;
 mod snapshot;
 mod store;
-mod v1;
 
 pub use machine::KvStore;
 #[doc(hidden)]
@@ -90,8 +89,12 @@ pub use model::{
     MAX_VALUE_BYTES, NEW_HISTORY_DISTANCE, NotAnInteger, ONLY_REQUEST_WINDOW_NS, Part, Policy, Refusal, Relation,
     Revision, SESSION_WINDOW_NS, Stamp, StateHash, Test, VERSION_OVERHEAD_BYTES,
 };
+pub use plain::{
+    Answer, Command, Comparison, Effect, Found, Item, Operation, OperationResult, Outcome, Query, RevisionError,
+    Transaction,
+};
 pub use protocol::{
-    Details, ENVELOPE_VERSION, Entry, Envelope, EnvelopeError, Expiry, LevelBlocker, LevelStatus, MAX_ENVELOPE_BYTES,
+    Details, ENVELOPE_VERSION, Envelope, EnvelopeError, Expiry, LevelBlocker, LevelStatus, MAX_ENVELOPE_BYTES,
     MemberAddresses, NodeMemory, NodeStatistics, Principal, ReadOptions, Reply, SessionHeader,
 };
 #[doc(hidden)]
@@ -102,10 +105,6 @@ pub use snapshot::{
 #[doc(hidden)]
 pub use snapshot::{SnapshotReader, SnapshotRest};
 pub use store::{Event, MemoryUse};
-pub use v1::{
-    Answer, Command, Comparison, Effect, Found, Item, Operation, OperationResult, Outcome, Query, RevisionError,
-    Transaction,
-};
 
 /// The README's example is compiled and run as a test.
 #[cfg(doctest)]

@@ -1,7 +1,7 @@
 //! Operations: the general form of reads and writes, from feature level 3 on.
 //!
 //! An [`Op`] works on a key, a prefix or a range, and a transaction is an operation like any other. A
-//! [`Transaction`](crate::Transaction) of the first release is converted to one, and runs in the same code.
+//! [`Transaction`](crate::Transaction) in the plain form is converted to one, and runs in the same code.
 //!
 //! ```
 //! use kv_store::ops::{Compare, Get, Op, Put, PutLease, Txn};
@@ -27,4 +27,4 @@ pub use crate::model::{
     Compare, Condition, Get, KeyChange, KeyValue, LeaseEnd, LeasePage, MAX_OP_DEPTH, MAX_OP_PARTS, MAX_OP_TTL_MS,
     MAX_PUT_BYTES, OPS_LEVEL, Op, OpResult, Page, Put, PutLease, Read, Txn, Write,
 };
-pub use crate::protocol::{OpEnvelope, OpRequest, WatchPush};
+pub use crate::protocol::{OpRequest, WatchPush};

@@ -110,13 +110,9 @@ mod transfer;
 mod invariants;
 mod raft;
 
-mod former_names;
-
 pub use config::{Config, Restored, StartError};
 pub use effect::Effect;
 pub use entry::{Entry, Payload, Snapshot};
-#[allow(deprecated, reason = "they are for earlier programs")]
-pub use former_names::{HandOver, Lost, Misbehaviour, NobodyVotes, Standing, Verdict};
 pub use input::{Input, ProposalId};
 pub use links::PeerIdentity;
 pub use log::Log;

@@ -11,7 +11,6 @@
 //! All lengths are checked before memory is allocated, so a frame that claims four gigabytes costs nothing.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
-use postcard::ser_flavors::Size;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -113,6 +112,17 @@ pub enum FrameError {
     Io(#[from] std::io::Error),
 }
 
+/// The header of a frame does not begin with the expected fields.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("its fields are cut short, or of another type")]
+pub struct UnreadableFields;
+
+impl<A, B> From<postcard::DeserializerError<A, B>> for UnreadableFields {
+    fn from(_: postcard::DeserializerError<A, B>) -> Self {
+        Self
+    }
+}
+
 impl Frame {
     /// Creates a frame with these fields as its header. Allocates exactly the memory that they need.
     ///
@@ -120,9 +130,10 @@ impl Frame {
     /// If postcard cannot serialize the fields, such as a sequence of unknown length.
     #[must_use]
     pub fn new(kind: FrameKind, fields: &impl Serialize, payload: Bytes) -> Self {
-        let size = postcard::serialize_with_flavor(fields, Size::default());
+        let size = postcard::serialized_size(fields);
         let header = Vec::with_capacity(size.expect("counting cannot fail"));
-        let header = postcard::to_extend(fields, header).expect("writing into memory that is there cannot fail");
+        let header =
+            postcard::serialize_with_flavor(fields, header).expect("writing into memory that is there cannot fail");
         Self { kind, group: 0, header: header.into(), payload }
     }
 
@@ -130,8 +141,8 @@ impl Frame {
     ///
     /// # Errors
     /// If the header does not begin with a `T`.
-    pub fn fields<T: DeserializeOwned>(&self) -> Result<T, postcard::Error> {
-        postcard::from_bytes(&self.header)
+    pub fn fields<T: DeserializeOwned>(&self) -> Result<T, UnreadableFields> {
+        Ok(postcard::from_bytes(&self.header)?)
     }
 
     /// Returns the frame's size on the wire.

@@ -41,7 +41,6 @@
 mod backoff;
 #[cfg(unix)]
 mod dial;
-mod former_names;
 mod frame;
 mod handshake;
 #[cfg(unix)]
@@ -69,7 +68,7 @@ mod workers;
 pub use backoff::Backoff;
 #[cfg(unix)]
 pub use dial::{Dialer, connect, connect_announcing, host_of};
-pub use frame::{Frame, FrameCodec, FrameError, FrameKind, PREFIX_BYTES};
+pub use frame::{Frame, FrameCodec, FrameError, FrameKind, PREFIX_BYTES, UnreadableFields};
 #[doc(hidden)]
 pub use handshake::Promises;
 pub use handshake::{

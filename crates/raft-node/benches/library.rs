@@ -66,7 +66,7 @@ impl SmallMachine for Map {
     }
 
     fn encode(&self) -> Bytes {
-        postcard::to_allocvec(self).unwrap().into()
+        postcard::to_vec(self).unwrap().into()
     }
 
     fn decode(state: &[u8]) -> Result<Self, RestoreError> {
@@ -124,7 +124,7 @@ async fn rate<M: StateMachine, F: Future<Output = bool> + Send + 'static>(
 
 async fn compare_typed_with_raw() {
     let send_raw = |handle: Handle<Small<Map>>, command| async move {
-        handle.propose(postcard::to_allocvec::<Command>(&command).unwrap().into(), TIMEOUT).await.is_ok()
+        handle.propose(postcard::to_vec::<Command>(&command).unwrap().into(), TIMEOUT).await.is_ok()
     };
     let send_typed = |handle: Handle<Typed<Map>>, command| async move { handle.call(command, TIMEOUT).await.is_ok() };
     for callers in [1_024, 64, 1] {
@@ -153,7 +153,7 @@ async fn run_node(directory: &Path, state_bytes: u64, written_bytes: u64) {
             (number % (state_bytes / VALUE_BYTES)).to_string(),
             vec![7; VALUE_BYTES as usize].into(),
         );
-        let (handle, command) = (node.handle(), postcard::to_allocvec(&command).unwrap());
+        let (handle, command) = (node.handle(), postcard::to_vec(&command).unwrap());
         writes.spawn(async move { handle.propose(command.into(), TIMEOUT).await.unwrap() });
         if writes.len() == 64 {
             writes.join_next().await.unwrap().unwrap();

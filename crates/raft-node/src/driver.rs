@@ -1,8 +1,7 @@
-//! The interface between a [`Server`] and the I/O around it, for the drivers in this workspace. It is not covered by
-//! the promise of compatibility, so that events and work can grow.
+//! The interface between a [`Server`] and the I/O around it, for the drivers in this workspace. It is internal.
 
 pub use crate::disk::data_dir::{DataDir, LogPlace};
-pub use crate::disk::jobs::{LogJob, MachineDone, MachineJob};
+pub use crate::disk::jobs::{MachineDone, MachineJob};
 pub use crate::machine::label::{Class, Label};
 pub use crate::machine::typed::format::typed_command_words;
 pub use crate::replica::work::{Next, Search, Work, may_keep_links};

@@ -56,10 +56,7 @@ pub enum StartError {
         supported: u32,
     },
     /// The latest snapshot cannot be restored.
-    #[error(
-        "{0}; if that cannot be fixed, keep the directory, and start the node with an empty one: it fetches the \
-         state from its peers"
-    )]
+    #[error("{0}{advice}", advice = .0.advice("; if that cannot be fixed, keep the directory, and start the node with an empty one: it fetches the state from its peers"))]
     Restore(#[from] RestoreFailure),
     /// The given machine has applied commands, which the node would apply again from its log.
     #[error(
@@ -148,7 +145,7 @@ pub enum NodeError {
     #[error("{}", disk_failure(.0))]
     Disk(#[from] WriteError),
     /// A leader's snapshot was stored but cannot be restored, so the node has no state to continue with.
-    #[error("{0}; start the node again; if it does not start, remove it and add it again with an empty directory")]
+    #[error("{0}{advice}", advice = .0.advice("; start the node again; if it does not start, remove it and add it again with an empty directory"))]
     Restore(#[from] RestoreFailure),
     /// The state machine cannot continue. The other nodes are not affected, unless theirs fail too.
     #[error("the state machine failed: {0}")]
@@ -167,6 +164,16 @@ pub enum NodeError {
     #[doc(hidden)]
     #[error("{0}")]
     Repeated(String),
+}
+
+impl RestoreFailure {
+    /// An empty directory cures only a bad file. A machine that rejects the content would reject that of a peer too.
+    const fn advice(&self, for_file: &'static str) -> &'static str {
+        match self {
+            Self::File(_) => for_file,
+            Self::Machine { .. } => "; the snapshot is intact, and unchanged",
+        }
+    }
 }
 
 impl StartError {

@@ -68,7 +68,6 @@
 #![cfg_attr(not(unix), allow(dead_code, unused_imports, reason = "the Unix parts use them"))]
 
 mod api;
-mod compat;
 mod config;
 mod disk;
 #[doc(hidden)]
@@ -79,6 +78,7 @@ mod machine;
 mod messages;
 mod observe;
 mod replica;
+mod root_names;
 mod server;
 pub mod testing;
 
@@ -90,8 +90,6 @@ struct Readme;
 pub use api::handle::Handle;
 #[cfg(unix)]
 pub use api::node::Node;
-#[doc(hidden)]
-pub use compat::paths::*;
 pub use config::NodeConfig;
 pub use machine::StateMachine;
 pub use machine::committed::Committed;
@@ -101,6 +99,8 @@ pub use machine::small::{Small, SmallMachine};
 pub use machine::typed::{App, CallError, Typed};
 pub use messages::answer::Failure;
 pub use observe::metrics;
+#[doc(hidden)]
+pub use root_names::*;
 
 /// Backups, and new clusters from a backup or from the last surviving node.
 pub mod backup {

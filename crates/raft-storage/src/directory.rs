@@ -118,7 +118,7 @@ pub(crate) fn initialise<D: Disk>(disk: &mut D, options: &mut Options) -> Result
     let slot = Slot { identity, sequence: 1, hard_state, voted_disk, incarnation, last_segment: 1, feature_level: 0 };
     HardStateFile::create(disk, slot)?;
     let (segment_id, start) = (random(), LogEnd::default());
-    let header = SegmentHeader { identity, segment_id, unit: Unit::Sector, has_tags: false, number: 1, start };
+    let header = SegmentHeader { identity, segment_id, unit: Unit::of(disk), has_tags: false, number: 1, start };
     create_segment(disk, header, *segment_size_bytes, &[])?;
     identity_file::write(disk, identity)?;
     Ok(())

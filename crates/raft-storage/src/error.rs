@@ -159,6 +159,14 @@ pub enum SnapshotError {
         /// The limit.
         limit_bytes: u64,
     },
+    /// The file is intact, and the state machine does not take its content.
+    #[error("the state machine rejects {path}: {what}")]
+    Rejected {
+        /// The file.
+        path: String,
+        /// The machine's reason.
+        what: String,
+    },
 }
 
 /// A place where a file does not hold what was written to it.

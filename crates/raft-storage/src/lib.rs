@@ -71,7 +71,6 @@ mod directory;
 mod disk;
 mod error;
 mod formation;
-mod former_names;
 #[cfg(unix)]
 mod fs_disk;
 mod hard_state;
@@ -94,15 +93,12 @@ mod set_aside;
 mod small_file;
 mod snapshot;
 mod storage;
-mod voted_disk;
 
 #[doc(hidden)]
 pub use disk::FileStamp;
 pub use disk::{Disk, DiskFile};
 pub use error::{Corruption, OpenError, SnapshotError, WriteError};
 pub use formation::Formation;
-#[allow(deprecated, reason = "they are for earlier programs")]
-pub use former_names::{Damage, Scrubbed, Stretch, give_up_snapshot};
 #[cfg(unix)]
 pub use fs_disk::{FsDisk, FsFile};
 pub use identity::Identity;
@@ -128,11 +124,11 @@ pub use options::{Options, RandomSource};
 pub use repair::discard_snapshot;
 #[doc(hidden)]
 pub use retention::Retention;
+pub use set_aside::set_aside;
 pub use snapshot::{MAX_SNAPSHOT_CHUNK_BYTES, SnapshotPiece, SnapshotPlace, SnapshotReader, SnapshotWriter, Snapshots};
 #[doc(hidden)]
 pub use storage::{FileCheck, LoadLimits};
 pub use storage::{Recovered, Storage};
-pub use voted_disk::VotedDisks;
 
 // For backups and restores, in `raft-node` and `raftd`.
 #[doc(hidden)]

@@ -132,7 +132,7 @@ fn repair_log<D: Disk>(
     label_as_damaged(disk, corrupt)?;
     let start = LogEnd { batch: salvaged.last_batch, chain: 0, last_index: covered.index };
     let number = last_there.max(last_segment) + 2;
-    let (segment_id, unit) = ((options.random)(), Unit::on(disk, slot.feature_level));
+    let (segment_id, unit) = ((options.random)(), Unit::of(disk));
     let header = SegmentHeader { identity, segment_id, unit, has_tags: false, number, start };
     let positions = kept.into_iter().flat_map(|fragment| fragment.positions_after(covered.index));
     match copy_entries(disk, header, options.segment_size_bytes, positions) {
@@ -186,7 +186,7 @@ fn reinitialise<D: Disk>(
     let number = salvaged.last_segment + 2;
     let start = LogEnd { batch: salvaged.last_batch, ..LogEnd::default() };
     let segment_id = (options.random)();
-    let header = SegmentHeader { identity, segment_id, unit: Unit::Sector, has_tags: false, number, start };
+    let header = SegmentHeader { identity, segment_id, unit: Unit::of(disk), has_tags: false, number, start };
     create_segment(disk, header, options.segment_size_bytes, &[])?;
     label_as_damaged(disk, &snapshots)?;
     formation::write(disk, identity, &Formation { cluster, configuration: Configuration::default(), formed: true })?;

@@ -1,4 +1,4 @@
-//! Keeps the files of a directory that gives up its disk ID. They may be the only copy of acknowledged writes.
+//! Keeps the files of a directory that gives up its disk ID, or some of its data. They may be the only copy of acknowledged writes.
 //!
 //! They go into a folder that is a data directory itself, so every tool reads it. Only an operator removes it.
 
@@ -12,6 +12,7 @@ use crate::log::fragment::Fragment;
 use crate::log::salvage::SalvagedLog;
 use crate::log::segment;
 use crate::marks::{DISCARDED_NAME, Mark};
+use crate::notices::Notices;
 use crate::small_file::TEMPORARY_SUFFIX;
 use crate::snapshot::{self, DAMAGED_SUFFIX};
 use crate::{formation, hard_state, identity_file};
@@ -27,8 +28,22 @@ const MAX_FOLDERS: usize = 3;
 pub(crate) fn keep<D: Disk>(disk: &mut D, names: &[String], log: &SalvagedLog) -> Result<(), OpenError> {
     let stems = Vec::from_iter(names.iter().map(|name| stem(name).to_owned()));
     let last_in_log = log.fragments.iter().filter_map(Fragment::last).max().unwrap_or_default();
-    let last = last_in_log.max(snapshot::covered_by(&stems));
+    link(disk, names, last_in_log.max(snapshot::covered_by(&stems)))
+}
 
+/// Gives the directory's present files second names, in a folder that is named after the entry at `last`. The directory stays as it is.
+///
+/// # Errors
+/// If the folder cannot be made, or there are too many.
+pub fn set_aside<D: Disk>(mut disk: D, last: LogPosition, notices: &Notices) -> Result<(), OpenError> {
+    let names = disk.list().map_err(cannot_use("list", disk.describe("")))?;
+    link(&mut disk, &names, last)?;
+
+    notices.set_folders_set_aside(disk.folders_set_aside());
+    Ok(())
+}
+
+fn link<D: Disk>(disk: &mut D, names: &[String], last: LogPosition) -> Result<(), OpenError> {
     let folder = format!("{FOLDER_PREFIX}{}-{}", last.index.0, last.term.0);
     let earlier = disk.folders_set_aside();
     if last == LogPosition::ORIGIN || earlier.contains(&folder) {

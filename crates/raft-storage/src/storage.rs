@@ -26,7 +26,6 @@ use crate::options::RandomSource;
 use crate::retention::Retention;
 use crate::small_file::{TEMPORARY_SUFFIX, sync_names};
 use crate::snapshot::Snapshots;
-use crate::voted_disk::VotedDisks;
 use crate::{committed_file, identity_file};
 
 /// An open data directory.
@@ -35,7 +34,6 @@ pub struct Storage<D: Disk> {
     identity: Identity,
     formation: Option<Formation>,
     hard_state: HardStateFile<D::File>,
-    voted_disks: VotedDisks,
     log: LogWriter<D::File>,
     random: RandomSource,
     ballast: Ballast,
@@ -45,7 +43,6 @@ pub struct Storage<D: Disk> {
     notices: Notices,
     /// What the file `committed` says.
     recorded_commit: LogPosition,
-    is_always_aligned: bool,
     tags_level: Option<u32>,
     /// After a failed write the on-disk state is unknown, so every later call fails.
     has_failed: bool,
@@ -62,12 +59,6 @@ impl<D: Disk> fmt::Debug for Storage<D> {
 }
 
 impl<D: Disk> Storage<D> {
-    /// Gives each batch physical blocks of its own from now on, so that a power failure during a write cannot destroy an
-    /// earlier one. Without this call that begins at feature level 1, because version 0.1.0 cannot read such a log.
-    pub const fn align_batches(&mut self) {
-        self.is_always_aligned = true;
-    }
-
     /// Reuses the files of compacted segments once the directory has this feature level. Versions up to 0.1.5 cannot read such a
     /// log. Files that wait too long are removed by [`Storage::check_files`].
     #[doc(hidden)]
@@ -93,11 +84,10 @@ impl<D: Disk> Storage<D> {
         self.hard_state.durable().incarnation
     }
 
-    /// Returns the disks that this server's votes are for: that of the recovered vote, and those of later ones once
-    /// they are recorded.
+    /// Returns the disk that the stored vote is for. Two processes may have the same node ID, so that alone names no candidate.
     #[must_use]
-    pub fn voted_disks(&self) -> VotedDisks {
-        self.voted_disks.clone()
+    pub const fn voted_disk(&self) -> Option<DiskId> {
+        self.hard_state.durable().voted_disk
     }
 
     /// Returns the setting for how much compacted log stays on the disk.
@@ -173,14 +163,14 @@ impl<D: Disk> Storage<D> {
     /// # Panics
     /// If the entries do not follow the end of the log, which is a bug in the protocol.
     pub fn append(&mut self, writes: &[Write]) -> Result<(), WriteError> {
-        let hard_state = writes.iter().filter_map(|write| write.hard_state).next_back();
-        let voted_disk = hard_state.and_then(|hard_state| self.voted_disks.advance_to(hard_state.term));
-
-        self.append_with_vote(writes, voted_disk)
+        self.append_with_vote(writes, None)
     }
 
-    /// Like [`Storage::append`], for a caller that knows which disk the vote in the last hard state is for.
-    #[doc(hidden)]
+    /// Like [`Storage::append`], for a caller that knows which disk the vote in the last hard state is for. Without it,
+    /// the vote counts for no candidate after a restart.
+    ///
+    /// # Errors
+    /// Like [`Storage::append`].
     pub fn append_with_vote(&mut self, writes: &[Write], voted_disk: Option<DiskId>) -> Result<(), WriteError> {
         for base in writes.iter().filter_map(|write| write.restart_after) {
             self.expected.require_snapshot(base.index);
@@ -345,18 +335,8 @@ impl<D: Disk> Storage<D> {
     }
 
     fn log_and_context(&mut self) -> (&mut LogWriter<D::File>, WriterContext<'_, D>) {
-        let Self { disk, random, hard_state, log, is_always_aligned, tags_level, ballast, .. } = self;
-        (
-            log,
-            WriterContext {
-                disk,
-                random,
-                hard_state,
-                is_always_aligned: *is_always_aligned,
-                tags_level: *tags_level,
-                has_ballast: ballast.is_there(),
-            },
-        )
+        let Self { disk, random, hard_state, log, tags_level, ballast, .. } = self;
+        (log, WriterContext { disk, random, hard_state, tags_level: *tags_level, has_ballast: ballast.is_there() })
     }
 
     /// Makes a change that may need more disk space. If there is none, frees some and tries again.

@@ -16,7 +16,7 @@ use crate::words::printable;
 
 /// What follows the name of a command.
 #[derive(Debug, Default)]
-pub struct Arguments {
+pub(crate) struct Arguments {
     pub(crate) words: Vec<Vec<u8>>,
     /// The number of words before `--`, if there is one.
     pub(crate) literal_from: Option<usize>,
@@ -26,25 +26,25 @@ pub struct Arguments {
 impl Arguments {
     /// The positional argument at `place`, counted from 0.
     #[must_use]
-    pub fn word(&self, place: usize) -> Option<&[u8]> {
+    pub(crate) fn word(&self, place: usize) -> Option<&[u8]> {
         self.words.get(place).map(Vec::as_slice)
     }
 
     /// Whether the positional argument at `place` follows `--`, so that `-` has no special meaning.
     #[must_use]
-    pub fn is_literal(&self, place: usize) -> bool {
+    pub(crate) fn is_literal(&self, place: usize) -> bool {
         self.literal_from.is_some_and(|first| place >= first)
     }
 
     /// Whether the flag `name` is set.
     #[must_use]
-    pub fn has(&self, name: &str) -> bool {
+    pub(crate) fn has(&self, name: &str) -> bool {
         self.flags.contains_key(name)
     }
 
     /// The value of the flag `name`.
     #[must_use]
-    pub fn value(&self, name: &str) -> Option<&[u8]> {
+    pub(crate) fn value(&self, name: &str) -> Option<&[u8]> {
         self.flags.get(name).map(Vec::as_slice)
     }
 
@@ -52,7 +52,7 @@ impl Arguments {
     ///
     /// # Errors
     /// Names the valid range.
-    pub fn number(&self, name: &str, default: u64, least: u64, most: u64) -> Result<u64, String> {
+    pub(crate) fn number(&self, name: &str, default: u64, least: u64, most: u64) -> Result<u64, String> {
         Ok(self.optional_number(name, least, most)?.unwrap_or(default))
     }
 

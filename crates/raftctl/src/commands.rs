@@ -8,8 +8,7 @@
 //! 2. a type for its arguments that implements [`Command`](crate::spec::Command), and
 //! 3. a type for its result that implements [`Report`](crate::output::Report).
 //!
-//! A command sends the first release's form of a request whenever that form can express it, so that it works with servers of
-//! every release.
+//! A command sends the plain form of a request whenever that form can express it, because mini-raftd knows no other.
 
 /// Start here: `get`, `set`, `scan`, `del` and `txn`.
 pub(crate) mod keys {

@@ -2,28 +2,28 @@
 
 /// The exit code of a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Exit(pub u8);
+pub(crate) struct Exit(pub u8);
 
 impl Exit {
     /// Success.
-    pub const DONE: Self = Self(0);
+    pub(crate) const DONE: Self = Self(0);
     /// Negative result (absent key, value not swapped, nothing deleted), or a value of the wrong type.
-    pub const NEGATIVE: Self = Self(1);
+    pub(crate) const NEGATIVE: Self = Self(1);
     /// Invalid usage, or over a size limit.
-    pub const USAGE: Self = Self(2);
+    pub(crate) const USAGE: Self = Self(2);
     /// No node is reachable.
-    pub const UNAVAILABLE: Self = Self(3);
+    pub(crate) const UNAVAILABLE: Self = Self(3);
     /// A node is reachable, but did not answer in time.
-    pub const NO_ANSWER: Self = Self(4);
+    pub(crate) const NO_ANSWER: Self = Self(4);
     /// The credentials are missing or wrong, or the user lacks a right.
-    pub const DENIED: Self = Self(5);
+    pub(crate) const DENIED: Self = Self(5);
     /// The servers rejected it.
-    pub const REFUSED: Self = Self(6);
+    pub(crate) const REFUSED: Self = Self(6);
 }
 
 /// The kind of a failure: the `"error"` of its JSON form.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum FailureKind {
+pub(crate) enum FailureKind {
     /// The command line is invalid.
     Usage,
     /// A line, key, value or request is over its size limit.
@@ -55,7 +55,7 @@ pub enum FailureKind {
 impl FailureKind {
     /// Its name in JSON and in text.
     #[must_use]
-    pub const fn name(self) -> &'static str {
+    pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Usage => "usage",
             Self::TooLarge => "too_large",
@@ -75,7 +75,7 @@ impl FailureKind {
 
     /// The exit code of a command that fails with it.
     #[must_use]
-    pub const fn exit(self) -> Exit {
+    pub(crate) const fn exit(self) -> Exit {
         match self {
             Self::WrongType => Exit::NEGATIVE,
             Self::Usage | Self::TooLarge => Exit::USAGE,

@@ -15,15 +15,13 @@
 //! 4. [`output`] writes the report, or the error, as text or JSON.
 //!
 //! `spec.rs` defines what a command must provide, and `commands.rs` explains how to add one. A first reading can skip what moves
-//! data in bulk: `commands/copies/`, `commands/revisions/revert/` and `redis_client/`. `compat/` holds the types that earlier
-//! releases made public. Nothing but this file imports it.
+//! data in bulk: `commands/copies/`, `commands/revisions/revert/` and `redis_client/`.
 //!
 //! The JSON fields and their order, the kinds of errors and the exit codes are a contract with programs. The tests state them
 //! literally.
 
 mod arguments;
 mod commands;
-mod compat;
 mod dial;
 mod error;
 mod extra;
@@ -41,10 +39,10 @@ mod server_texts;
 mod session;
 mod shell;
 mod spec;
+#[doc(hidden)]
+pub mod tooling;
 pub mod words;
 
-#[doc(hidden)]
-pub use compat::{answer, bench, command, completions, execute, failure, help, parse, repl, script, table, text, txn};
 pub use run::run;
 #[doc(hidden)]
 pub use run::run_as_program;

@@ -7,6 +7,11 @@ pub(crate) mod tally;
 pub(crate) mod text;
 pub(crate) mod units;
 
+#[cfg(test)]
+mod json_tests;
+#[cfg(test)]
+mod text_tests;
+
 use std::any::Any;
 use std::io::{self, Write};
 

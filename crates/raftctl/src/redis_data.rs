@@ -1,6 +1,6 @@
 //! The data of Redis clients: how commands show it, and what those say that cover only the key-value store.
 
-use kv_client::{Keys, Overview};
+use kv_client::Keys;
 use kv_store::protocol::{AnnexPosition, AnnexStatus};
 use redis_state::{FEATURE_LEVEL, Restoring, SnapshotError};
 
@@ -19,22 +19,6 @@ pub(crate) fn text(redis: &AnnexStatus) -> String {
 
 pub(crate) fn json(redis: &AnnexStatus) -> Json {
     json!({"keys": redis.keys, "bytes": redis.size_bytes, "position": redis.position})
-}
-
-/// Says which nodes are too old to report their Redis data, if there are any.
-pub(crate) fn too_old(nodes: &[u64]) -> Option<String> {
-    let ids: Vec<String> = nodes.iter().map(u64::to_string).collect();
-    let text = format!("any Redis data of node {} is not covered: that needs a release after 0.1.2", ids.join(", "));
-    (!ids.is_empty()).then_some(text)
-}
-
-/// The reachable nodes that could have Redis data, and do not report it.
-pub(crate) fn silent_nodes(overview: &Overview) -> Vec<u64> {
-    if overview.level.as_ref().is_none_or(|status| status.level < FEATURE_LEVEL) {
-        return Vec::new();
-    }
-    let reachable = overview.cluster.nodes.iter().filter(|node| node.status.is_some());
-    reachable.map(|node| node.id).filter(|id| !overview.redis.contains_key(id)).collect()
 }
 
 /// The Redis keys that a command has not covered.

@@ -4,12 +4,10 @@ use std::ffi::OsString;
 use std::io::{self, IsTerminal, Write};
 use std::process::ExitCode;
 
-use kv_client::Options;
-
 use crate::commands;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, Form, Output, Terminal};
-use crate::session::Session;
+use crate::session::{Options, Session};
 use crate::shell::command_line::CommandLine;
 use crate::shell::parser::{self, Origin};
 use crate::shell::{caution, repl, script};

@@ -15,8 +15,8 @@ pub(crate) enum Meaning {
     AdvisesRecovery,
     /// The request needs a higher feature level.
     LevelTooLow,
-    /// A transaction is too long for the first release's form. A limit that the operator has lowered does not count.
-    TooLongForFirstForm,
+    /// A transaction is too long for the plain form. A limit that the operator has lowered does not count.
+    TooLongForPlainForm,
 }
 
 pub(crate) fn says(text: &str, meaning: Meaning) -> bool {
@@ -25,7 +25,7 @@ pub(crate) fn says(text: &str, meaning: Meaning) -> bool {
         Meaning::RolledBack => text.starts_with("the data directory was rolled back"),
         Meaning::AdvisesRecovery => text.contains("recover`") || text.contains("restore a backup"),
         Meaning::LevelTooLow => text.contains("need feature level"),
-        Meaning::TooLongForFirstForm => {
+        Meaning::TooLongForPlainForm => {
             text.contains(&format!("in one list, the limit is {MAX_TRANSACTION_OPERATIONS}"))
         }
     }

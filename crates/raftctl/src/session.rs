@@ -4,11 +4,28 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use kv_client::{Client, ClientConfig, Consistency, Error, Options, Overview};
+use kv_client::{Client, ClientBuilder, ClientConfig, Consistency, Credentials, Error, Overview, Tls};
+
+/// How every client of a session encrypts and logs in.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Options {
+    pub(crate) tls: Option<Tls>,
+    pub(crate) credentials: Option<Credentials>,
+    pub(crate) allows_plaintext_passwords: bool,
+}
+
+impl Options {
+    pub(crate) fn builder(&self, config: ClientConfig) -> ClientBuilder {
+        let builder = self.tls.iter().cloned().fold(config.into(), ClientBuilder::tls);
+        let builder = self.credentials.iter().cloned().fold(builder, ClientBuilder::credentials);
+
+        if self.allows_plaintext_passwords { builder.allow_plaintext_passwords() } else { builder }
+    }
+}
 
 /// A client and its configuration.
 #[derive(Debug)]
-pub struct Session {
+pub(crate) struct Session {
     client: Client,
     config: ClientConfig,
     options: Options,
@@ -25,11 +42,11 @@ impl Session {
         reads: Consistency,
         is_one_shot: bool,
     ) -> Result<Self, Error> {
-        let mut own = options.clone();
-        own.is_one_shot = is_one_shot;
+        let builder = options.builder(config.clone());
+        let builder = if is_one_shot { builder.one_shot() } else { builder };
 
         Ok(Self {
-            client: Client::with_options(config.clone(), own)?.outlasting_transfers(),
+            client: builder.build()?.outlasting_transfers(),
             config,
             options,
             reads,
@@ -39,12 +56,12 @@ impl Session {
     }
 
     /// The client.
-    pub const fn client(&self) -> &Client {
+    pub(crate) const fn client(&self) -> &Client {
         &self.client
     }
 
     /// The configuration of the client.
-    pub const fn config(&self) -> &ClientConfig {
+    pub(crate) const fn config(&self) -> &ClientConfig {
         &self.config
     }
 
@@ -62,7 +79,7 @@ impl Session {
             config.endpoints.push(in_use);
         }
 
-        Client::with_options(config, self.options.clone())?.overview().await
+        self.options.builder(config).build()?.overview().await
     }
 
     /// The same session for a command with its own `--read`.

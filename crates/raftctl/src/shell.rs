@@ -5,3 +5,8 @@ pub(crate) mod command_line;
 pub(crate) mod parser;
 pub(crate) mod repl;
 pub(crate) mod script;
+
+#[cfg(test)]
+mod script_tests;
+#[cfg(test)]
+mod spelling_tests;

@@ -82,7 +82,7 @@ impl Spec {
 
 /// A flag of one command.
 #[derive(Debug)]
-pub struct FlagSpec {
+pub(crate) struct FlagSpec {
     /// Its name, with the dashes.
     pub name: &'static str,
     /// The placeholder of its value, if it takes one.

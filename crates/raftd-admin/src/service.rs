@@ -62,7 +62,7 @@ impl Admin {
             }
             ApiCall::Status(_) => return Ok(Some(status(node))),
             // `raftctl health` scans a range that can have no keys, and therefore needs no right.
-            ApiCall::Read(read @ AnyRead::V1 { .. }, _) if read.right() == Right::None => {
+            ApiCall::Read(read @ AnyRead::Plain { .. }, _) if read.right() == Right::None => {
                 node.read(reading(Read::Health), deadline)
             }
             ApiCall::Members(_) => node.read(reading(Read::Members), deadline),

@@ -16,10 +16,8 @@
 //! | `valid`, `network`, `passwords` | the result, a [`Config`] |
 //! | `system_memory`, `budget` | how much memory the process may use, and the limits that follow |
 //! | `print`, `error` | the output of `--check-config`, and the errors |
-//! | `compat` | the released enum [`Setting`], as a view of the table |
 
 mod budget;
-mod compat;
 mod dev;
 mod embedded;
 mod environment;
@@ -56,7 +54,6 @@ pub(crate) use self::budget::{Budget, Buffer};
 pub(crate) use self::passwords::InitialPassword;
 #[cfg(feature = "redis")]
 pub(crate) use self::{budget::RedisQuota, system_memory::machine_bytes};
-pub use compat::{Given, Setting};
 pub(crate) use embedded::EmbeddedInputs;
 pub use error::{ConfigError, FileError};
 pub(crate) use flags::SettingFlags;

@@ -33,7 +33,6 @@
 
 #[cfg_attr(not(feature = "redis"), expect(dead_code, reason = "only Redis clients use some of it"))]
 mod clients;
-mod compat;
 pub mod config;
 mod data_dir;
 pub mod exit;
@@ -44,12 +43,13 @@ mod http;
 pub mod logging;
 mod metrics;
 mod net;
+mod node_only;
 mod platform;
 mod process;
 pub mod server;
 
-pub use compat::{start, start_on};
 pub use kv_service::ServiceLimits;
+pub use node_only::{start, start_on};
 #[doc(hidden)]
 pub use process::load_text;
 pub use process::{cli, main_with};

@@ -29,4 +29,3 @@ pub(crate) use self::parts::Parts;
 pub(crate) use self::reload::start_reloading;
 pub(crate) use self::startup::Startup;
 pub(crate) use self::threads::{block_on, on_a_thread};
-pub use crate::compat::{run, start, start_on};

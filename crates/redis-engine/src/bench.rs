@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use redis_state::{Entry, FIELD_EXPIRY_LEVEL, Progress, State};
+use redis_state::{Draft, Entry, Progress, State};
 
 use crate::batches::Request;
 use crate::clients::Dispatch;
@@ -57,7 +57,7 @@ pub struct Bench {
 /// What the node that has a client's socket knows of it.
 #[derive(Debug, Default)]
 struct Connection {
-    /// `None` as behind a follower of an earlier release.
+    /// `None` as on the port of Sentinel.
     session: Option<(Session, Peer)>,
     unread: Vec<u8>,
     /// By the present executor.
@@ -76,10 +76,16 @@ fn apply([leader, follower]: &mut [State; 2], entry: &Bytes) -> Progress {
     progress
 }
 
-fn begin(replicas: &mut [State; 2], settings: &Settings, clock: &ManualClock) -> Executor {
+/// Begins an epoch.
+fn next_draft(replicas: &mut [State; 2]) -> Draft {
     let epoch = apply(replicas, &Entry::Begin.encode()).epoch;
     let [leader, _] = replicas;
-    let draft = leader.draft(epoch).expect("it has just begun");
+    leader.draft(epoch).expect("it has just begun")
+}
+
+fn begin(replicas: &mut [State; 2], settings: &Settings, clock: &ManualClock) -> Executor {
+    let draft = next_draft(replicas);
+    let epoch = draft.sealed().epoch;
 
     let setup = Setup { patience: Some(PATIENCE), ..Setup::default() };
     Executor::start(draft, settings.clone(), Box::new(clock.clone()), epoch, setup)
@@ -91,7 +97,6 @@ impl Bench {
     pub fn new(settings: Settings) -> Self {
         let clock = ManualClock(Rc::new(Cell::new(Duration::from_secs(1_700_000_000))));
         let mut replicas: [State; 2] = Default::default();
-        replicas.iter_mut().for_each(|replica| replica.set_feature_level(FIELD_EXPIRY_LEVEL));
         let executor = begin(&mut replicas, &settings, &clock);
         Self {
             executor,
@@ -113,10 +118,13 @@ impl Bench {
         follower
     }
 
-    /// Sets the feature level, which is the highest at first.
-    #[doc(hidden)]
-    pub fn set_feature_level(&mut self, level: u32) {
-        self.replicas.iter_mut().for_each(|replica| replica.set_feature_level(level));
+    /// Stores a pair as it is, for a layout that only stored data has. All connections end.
+    pub fn store_pair(&mut self, key: &[u8], value: &[u8]) {
+        let mut draft = next_draft(&mut self.replicas);
+        draft.put(key, value);
+        draft.seal().iter().for_each(|entry| _ = apply(&mut self.replicas, entry));
+
+        self.fail_over();
     }
 
     /// Opens a connection that may do everything.
@@ -134,7 +142,7 @@ impl Bench {
         id
     }
 
-    /// Opens a connection as a follower of an earlier release relays it. It ends with its executor.
+    /// Opens a connection without a session, as those of Sentinel are. It ends with its executor.
     #[doc(hidden)]
     pub fn connect_without_session(&mut self) -> ClientId {
         let (id, peer) = self.next_client(Arc::new(Anybody));

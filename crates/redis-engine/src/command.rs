@@ -103,8 +103,6 @@ pub(crate) const AUDITED: u16 = 1 << 11;
 pub(crate) const LOCAL: u16 = 1 << 12;
 /// It has no keys and uses no data itself, but only the leader may answer it. Any other command without keys depends on all data.
 pub(crate) const LEADER: u16 = 1 << 13;
-/// It needs the feature level of the expiry of hash fields. Below that it is not admitted, so a transaction fails as a whole.
-pub(crate) const FIELD_EXPIRY: u16 = 1 << 15;
 
 /// Which arguments are keys. The name of the command is at index 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

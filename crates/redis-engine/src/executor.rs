@@ -1,6 +1,5 @@
 //! The executor of one epoch. Its driver gives it each [`Event`], calls [`Executor::work`], and carries out the [`Round`].
 
-mod compat;
 mod connections;
 mod discovery;
 mod ending;
@@ -16,7 +15,6 @@ use std::time::Duration;
 
 use redis_state::Draft;
 
-pub use self::compat::Actions;
 pub use self::event::{Arrival, ClientEvent, Event, Setup};
 use self::holding::Batch;
 use self::noting::Noting;

@@ -78,9 +78,9 @@ pub use closures::{Cause, Closures, Reason};
 pub use environment::{Anybody, ClientId, Clock, Cluster, Peer, Right, Settings, Standing, User};
 #[doc(hidden)]
 pub use environment::{Appearance, Host, Mode, Process};
-pub use executor::{Actions, Executor, Statistics};
 #[doc(hidden)]
 pub use executor::{Arrival, ClientEvent, Event, Round, Setup};
+pub use executor::{Executor, Statistics};
 pub use limits::WINDOW_BYTES;
 #[doc(hidden)]
 pub use replicas::Replicas;

@@ -57,7 +57,7 @@ impl Receipts {
     ) {
         self.issued += 1;
         let mut key = Region::Receipts.key(db.database, &self.issued.to_be_bytes());
-        if let Some(SessionId { gateway, connection }) = session.filter(|_| db.draft.allows_sessions()) {
+        if let Some(SessionId { gateway, connection }) = session {
             key.extend(gateway.to_be_bytes());
             key.extend(connection.to_be_bytes());
         }

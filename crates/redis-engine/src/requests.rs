@@ -137,7 +137,6 @@ impl Server {
             return Err(Error::fixed("NOAUTH Authentication required."));
         }
         self.check_rights(command, request)?;
-        self.check_level(command)?;
         self.check_room(command)?;
         self.check_monitor(command)?;
         if self.db.protocol == Protocol::Resp2 && !command.is(SUBSCRIBER) && self.channels.is_subscriber(self.sender) {

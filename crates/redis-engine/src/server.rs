@@ -20,7 +20,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use redis_resp::Reply;
-use redis_script::{Interpreter, Version};
+use redis_script::{Interpreter, REDIS_VERSION};
 use redis_state::Draft;
 
 pub(crate) use self::admission::{SPARE_BYTES, WriteAdmission};
@@ -32,7 +32,7 @@ use crate::activity::Activity;
 use crate::args::Args;
 use crate::clients::{Channels, Client, Clients, Close, Postponed, Waiters, Watches};
 use crate::closures::{Closures, Reason};
-use crate::command::{self, ADMIN, FIELD_EXPIRY, GROW, QUIET, READ, Run, SOURCES, Table, WRITE};
+use crate::command::{self, ADMIN, GROW, QUIET, READ, Run, SOURCES, Table, WRITE};
 use crate::counters::Counters;
 use crate::db::{Db, Effect};
 use crate::dependency::Dependency;
@@ -241,16 +241,7 @@ impl Server {
     }
 
     pub(crate) fn version(&self) -> &str {
-        self.appearance.version.as_deref().unwrap_or(self.true_version().text())
-    }
-
-    /// The version whose commands work at the present feature level. Libraries choose features by it.
-    pub(crate) fn true_version(&self) -> Version {
-        if self.db.draft.allows_field_expiry() { Version::Redis74 } else { Version::Redis72 }
-    }
-
-    pub(crate) fn check_level(&self, command: &Command) -> Result<()> {
-        if command.is(FIELD_EXPIRY) { self.db.check_field_expiry_level() } else { Ok(()) }
+        self.appearance.version.as_deref().unwrap_or(REDIS_VERSION)
     }
 
     pub(crate) fn max_clients(&self) -> Option<usize> {

@@ -44,7 +44,7 @@ const STOP_LIMIT: Duration = Duration::from_millis(200);
 /// Libraries repeat a command after this code, which is right: it was not executed.
 const NO_LEADER: &str = "LOADING raftd has no leader yet; check that a majority of its nodes runs";
 const BELOW_LEVEL: &str =
-    "LOADING Redis clients need feature level 5, which not all nodes allow yet; see `raftctl status`";
+    "LOADING Redis clients need feature level 7, which not all nodes allow yet; see `raftctl status`";
 
 /// A connection for the thread, with something that is dropped when it ends.
 enum Arrival {

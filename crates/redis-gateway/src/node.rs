@@ -141,7 +141,7 @@ pub trait Node: Send + 'static {
 
 /// Stands for a connection on the node that has its socket, and is dropped when that ends.
 pub trait ClientGuard: Send + 'static {
-    /// Receives the totals of the connection, a few times per second while they change. A leader of release 0.1.2 sends none.
+    /// Receives the totals of the connection, a few times per second while they change.
     fn note_usage(&self, usage: Usage);
 
     /// Where the connection was accepted.

@@ -144,7 +144,7 @@ fn put_line(kind: u8, text: &[u8], out: &mut Vec<u8>) {
 
 fn put_integer(kind: u8, number: i64, out: &mut Vec<u8>) {
     out.push(kind);
-    out.extend_from_slice(itoa::Buffer::new().format(number).as_bytes());
+    out.extend_from_slice(number.format_into(&mut core::fmt::NumBuffer::new()).as_bytes());
     out.extend_from_slice(b"\r\n");
 }
 

@@ -35,33 +35,8 @@ pub trait Host {
     }
 }
 
-/// The version of Redis whose commands the host has.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Version {
-    /// Without the expiry of hash fields.
-    #[default]
-    Redis72,
-    /// With it.
-    Redis74,
-}
-
-impl Version {
-    /// As `INFO` and `redis.REDIS_VERSION` state it.
-    #[must_use]
-    pub const fn text(self) -> &'static str {
-        match self {
-            Self::Redis72 => "7.2.4",
-            Self::Redis74 => "7.4.0",
-        }
-    }
-
-    pub(crate) const fn number(self) -> u32 {
-        match self {
-            Self::Redis72 => 0x07_02_04,
-            Self::Redis74 => 0x07_04_00,
-        }
-    }
-}
+/// The version of Redis whose commands the host has, as `INFO` and `redis.REDIS_VERSION` state it.
+pub const REDIS_VERSION: &str = "7.4.0";
 
 /// The budget that a script has used up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

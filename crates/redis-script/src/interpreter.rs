@@ -7,7 +7,7 @@ use bytes::Bytes;
 use redis_resp::{Protocol, Reply};
 
 use crate::digest::Digest;
-use crate::host::{Exhausted, Host, Version};
+use crate::host::{Exhausted, Host};
 use crate::run::{self, Run};
 use crate::shebang::{self, Flags};
 use crate::values::{push_array, push_error_text, push_string, until_zero};
@@ -43,7 +43,6 @@ pub struct Invocation<'a> {
 pub struct Interpreter {
     machine: Option<Machine>,
     runs: u64,
-    version: Version,
 }
 
 impl fmt::Debug for Interpreter {
@@ -54,15 +53,6 @@ impl fmt::Debug for Interpreter {
 }
 
 impl Interpreter {
-    /// Sets the version that scripts see. A change drops the compiled scripts, because their libraries are read-only.
-    #[doc(hidden)]
-    pub fn set_version(&mut self, version: Version) {
-        if version != self.version {
-            self.version = version;
-            self.machine = None;
-        }
-    }
-
     /// Compiles a script and keeps it under `digest`. Other scripts may be dropped for it.
     ///
     /// # Errors
@@ -74,7 +64,7 @@ impl Interpreter {
         }
         let (flags, code) = shebang::split(source)?;
         self.machine.take_if(|machine| machine.is_full());
-        self.machine.get_or_insert_with(|| Machine::new(self.version)).compile(digest, flags, code)?;
+        self.machine.get_or_insert_with(Machine::new).compile(digest, flags, code)?;
         Ok(flags)
     }
 
@@ -120,10 +110,10 @@ struct Machine {
 }
 
 impl Machine {
-    fn new(version: Version) -> Self {
+    fn new() -> Self {
         let mut state = State::new();
         let error_handler = state.with_stack(|lua| {
-            library::install(lua, version);
+            library::install(lua);
             lua.push_function(note_error_place);
             lua.keep()
         });

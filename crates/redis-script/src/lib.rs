@@ -36,9 +36,7 @@ mod values;
 mod vm;
 
 pub use digest::Digest;
-#[doc(hidden)]
-pub use host::Version;
-pub use host::{Exhausted, Host, MAX_INSTRUCTIONS, MAX_MEMORY_BYTES};
+pub use host::{Exhausted, Host, MAX_INSTRUCTIONS, MAX_MEMORY_BYTES, REDIS_VERSION};
 pub use interpreter::{Interpreter, Invocation, STACK_BYTES};
 pub use shebang::Flags;
 

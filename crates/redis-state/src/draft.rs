@@ -9,7 +9,7 @@ use bytes::Bytes;
 use crate::change::{Change, apply_all, effort_of};
 use crate::entry::{Entry, Part, Progress};
 use crate::layout::LABELS;
-use crate::level::{Level, SECOND_LAYOUTS_KEY};
+use crate::level::SECOND_LAYOUTS_KEY;
 use crate::names::{Action, Signature, shortened};
 use crate::notes::{Note, Notes, PROMISE};
 use crate::tree::{Garbage, Tree};
@@ -43,7 +43,6 @@ pub struct Draft {
     /// The key of the latest label in the open batch; empty if there is none.
     label: Vec<u8>,
     versions: Weak<Versions>,
-    level: Level,
     /// Those of earlier epochs, and of the sealed batches.
     notes: Notes,
     leaves_notes: bool,
@@ -59,7 +58,7 @@ pub struct Mark {
 }
 
 impl Draft {
-    pub(crate) fn new(tree: Tree, sealed: Progress, versions: Weak<Versions>, level: Level, notes: Notes) -> Self {
+    pub(crate) fn new(tree: Tree, sealed: Progress, versions: Weak<Versions>, notes: Notes) -> Self {
         Self {
             base: tree.clone(),
             tree,
@@ -71,7 +70,6 @@ impl Draft {
             effort: 0,
             label: Vec::new(),
             versions,
-            level,
             notes,
             leaves_notes: false,
         }
@@ -101,21 +99,12 @@ impl Draft {
         self.changes.len() >= MAX_PART_BYTES / 2 || self.effort >= MAX_PART_EFFORT / 2 || !self.cuts.is_empty()
     }
 
-    /// Whether the feature level allows deadlines of hash fields.
+    /// Marks the map as one with the second version of the layouts.
     #[doc(hidden)]
-    #[must_use]
-    pub fn allows_field_expiry(&self) -> bool {
-        self.level.allows_field_expiry()
-    }
-
-    /// Marks the map as one with the second version of the layouts, if the feature level allows that. Returns whether it does.
-    #[doc(hidden)]
-    pub fn try_use_second_layouts(&mut self) -> bool {
-        let is_allowed = self.level.allows_large_values();
-        if is_allowed && self.tree.get(SECOND_LAYOUTS_KEY).is_none() {
+    pub fn use_second_layouts(&mut self) {
+        if self.tree.get(SECOND_LAYOUTS_KEY).is_none() {
             self.put(SECOND_LAYOUTS_KEY, &[]);
         }
-        is_allowed
     }
 
     /// Adds a [label](crate::names). Call it only together with a change, or else a read would cause an entry.
@@ -155,31 +144,10 @@ impl Draft {
     /// Deletes the pairs that have these ranks.
     pub fn delete_ranks(&mut self, mut ranks: Range<usize>) {
         ranks.end = ranks.end.min(self.tree.len());
-        while let Some((first, _)) = self.tree.pairs(ranks.clone()).next() {
-            let key = first.to_vec();
-            let (count, effort) = if self.level.allows_large_values() {
-                (ranks.len(), self.remove(ranks.clone()))
-            } else {
-                self.remove_one_part(ranks.clone())
-            };
-            self.record(Change::Delete { key: &key, count }, effort);
-            ranks.end -= count;
-        }
-    }
+        let Some(key) = self.tree.pairs(ranks.clone()).next().map(|(first, _)| first.to_vec()) else { return };
 
-    /// Removes as many of these pairs as fit into a part for release 0.1.2, which visits each. Returns their number and that effort.
-    fn remove_one_part(&mut self, ranks: Range<usize>) -> (usize, usize) {
-        let mut count = 0;
-        let mut effort = 0;
-        for (key, value) in self.tree.pairs(ranks.clone()) {
-            count += 1;
-            effort += effort_of(key, value);
-            if effort >= MAX_PART_EFFORT {
-                break;
-            }
-        }
-        self.remove(ranks.start..ranks.start + count);
-        (count, effort)
+        let (count, effort) = (ranks.len(), self.remove(ranks));
+        self.record(Change::Delete { key: &key, count }, effort);
     }
 
     /// Returns the effort. Dropping the garbage at once frees only what the open batch has added: the state shares all the rest.
@@ -266,13 +234,6 @@ impl Draft {
             (self.tree, self.effort) = (self.base.clone(), mark.effort);
             apply_all(&mut &*self.changes, &mut self.tree, &mut Garbage::default());
         }
-    }
-
-    /// Whether the feature level lets connections outlive their epoch.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn allows_sessions(&self) -> bool {
-        self.level.allows_sessions()
     }
 
     /// The notes of earlier epochs, and of the sealed batches.

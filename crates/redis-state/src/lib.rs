@@ -17,7 +17,7 @@
 //! | `state` | the state machine, and the epochs that fence a writer; start here |
 //! | `draft` | the writer's copy, which records its changes and cuts them into entries |
 //! | `entry`, `change`, `encoding` | the bytes in the log |
-//! | `level` | what a writer may do at which feature level |
+//! | `level` | the feature levels of the entries and of their writer |
 //! | `notes` | what a writer leaves for its successor, so that connections outlive it |
 //! | `snapshot` | the bytes in a snapshot |
 //! | `layout`, `field_deadlines` | how the executor stores databases in the map; applying an entry does not depend on it |
@@ -50,7 +50,7 @@ pub mod usage;
 pub use change::Change;
 pub use draft::{Draft, Mark};
 pub use entry::{Entry, Part, Progress};
-pub use level::{FEATURE_LEVEL, FIELD_EXPIRY_LEVEL, LARGE_VALUES_LEVEL};
+pub use level::{FEATURE_LEVEL, WRITER_LEVEL};
 pub use snapshot::{Restoring, Snapshot, SnapshotError};
 pub use state::State;
 #[doc(hidden)]

@@ -15,7 +15,6 @@ use xxhash_rust::xxh3::xxh3_128;
 use crate::change::{Change, apply_all};
 use crate::draft::{Draft, Versions};
 use crate::entry::{Entry, Part, Progress};
-use crate::level::Level;
 use crate::notes::Notes;
 use crate::tree::{Garbage, Tree};
 
@@ -37,7 +36,6 @@ pub struct State {
     /// The hashes of the map before the latest entries, in order. They are no part of the state either.
     earlier_hashes: VecDeque<(Progress, u128)>,
     notes: Notes,
-    level: Level,
     garbage: Garbage,
     last_effort: usize,
 }
@@ -122,28 +120,15 @@ impl State {
     #[must_use]
     pub fn draft(&self, epoch: u64) -> Option<Draft> {
         let is_at_start = self.progress == Progress { epoch, parts: 0 };
-        is_at_start.then(|| {
-            Draft::new(
-                self.tree.clone(),
-                self.progress,
-                Arc::downgrade(&self.versions),
-                self.level.clone(),
-                self.notes.clone(),
-            )
-        })
-    }
-
-    /// Tells the writer on this node which feature level the node has applied. Entries are applied alike at every level.
-    #[doc(hidden)]
-    pub fn set_feature_level(&mut self, level: u32) {
-        self.level.set(level);
+        is_at_start
+            .then(|| Draft::new(self.tree.clone(), self.progress, Arc::downgrade(&self.versions), self.notes.clone()))
     }
 
     /// Returns a copy for a reader that could begin no epoch. It is current for as long as the progress stays the same.
     #[doc(hidden)]
     #[must_use]
     pub fn read_only_draft(&self) -> Draft {
-        Draft::new(self.tree.clone(), self.progress, Weak::new(), self.level.clone(), Notes::default())
+        Draft::new(self.tree.clone(), self.progress, Weak::new(), Notes::default())
     }
 
     /// Applies an entry if it is the next one, and returns how far the state has come.

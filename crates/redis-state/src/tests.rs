@@ -44,7 +44,6 @@ enum Step {
     Mark,
     RollBack,
     Seal,
-    RaiseLevel,
 }
 
 /// Some keys are long and alike, so that separators are long too.
@@ -62,7 +61,6 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
         1 => Just(Step::Mark),
         1 => Just(Step::RollBack),
         2 => Just(Step::Seal),
-        1 => Just(Step::RaiseLevel),
     ];
     vec(step, 0..30)
 }
@@ -87,7 +85,6 @@ proptest! {
                     let mut ranks = 0..;
                     model.retain(|_, _| !(first..first + count).contains(&ranks.next().unwrap()));
                 }
-                Step::RaiseLevel => leader.set_feature_level(LARGE_VALUES_LEVEL),
                 Step::Mark => marked = (draft.mark(), model.clone()),
                 Step::RollBack => {
                     draft.roll_back(marked.0);
@@ -169,24 +166,8 @@ fn a_large_batch_takes_effect_with_its_last_part_or_never() {
 }
 
 #[test]
-fn at_level_5_deleting_many_pairs_takes_many_short_entries_and_frees_them_gradually() {
-    let (_, mut state, mut draft) = begin();
-    (0..40_000_u32).for_each(|number| _ = draft.put(&number.to_be_bytes(), &[0; 300]));
-    draft.seal().iter().for_each(|entry| _ = state.apply(entry));
-    draft.delete_ranks(0..usize::MAX);
-    let entries = draft.seal();
-    assert_eq!(entries.len(), 20);
-    entries.iter().for_each(|entry| _ = state.apply(entry));
-    while state.has_garbage() {
-        assert!(state.sweep(10) <= 40_000);
-    }
-    assert_eq!((state.tree().len(), state.tree().hash(), state.tree().size_bytes()), (0, 0, 0));
-}
-
-#[test]
 fn deleting_any_range_takes_one_cheap_entry_and_frees_it_gradually() {
-    let (mut leader, mut follower, mut draft) = begin();
-    leader.set_feature_level(LARGE_VALUES_LEVEL);
+    let (_, mut follower, mut draft) = begin();
     (0..60_000_u32).for_each(|number| _ = draft.put(&number.to_be_bytes(), &[0; 300]));
     draft.seal().iter().for_each(|entry| _ = follower.apply(entry));
     for ranks in [1..20_000, 9_000..25_000, 0..8_999, 7_000..usize::MAX, 0..usize::MAX] {
@@ -207,8 +188,7 @@ fn deleting_any_range_takes_one_cheap_entry_and_frees_it_gradually() {
 
 #[test]
 fn a_range_of_merged_nodes_is_deleted_with_its_hash_and_size() {
-    let (mut leader, _, mut draft) = begin();
-    leader.set_feature_level(LARGE_VALUES_LEVEL);
+    let (_, _, mut draft) = begin();
     draft.put(b"", b"stays");
     let expected = draft.tree().clone();
     (0..20_000_u32).for_each(|number| _ = draft.put(&number.to_be_bytes(), &[0; 300]));
@@ -223,7 +203,6 @@ fn a_range_of_merged_nodes_is_deleted_with_its_hash_and_size() {
 fn writes_free_what_was_deleted_faster_than_they_replace_it() {
     for (count, value_bytes) in [(20_000_u32, 300), (1_000, 8_000)] {
         let (mut leader, mut follower, mut draft) = begin();
-        leader.set_feature_level(LARGE_VALUES_LEVEL);
         for written in [count, count / 4] {
             draft.delete_ranks(0..usize::MAX);
             for number in 0..written {
@@ -240,14 +219,11 @@ fn writes_free_what_was_deleted_faster_than_they_replace_it() {
 /// Release 0.1.2 refuses every version but the first.
 #[test]
 fn a_snapshot_has_the_second_version_once_the_map_has_the_second_layouts() {
-    let (mut leader, mut follower, mut draft) = begin();
-    leader.set_feature_level(FEATURE_LEVEL);
-    assert!(!draft.try_use_second_layouts());
-    leader.set_feature_level(LARGE_VALUES_LEVEL);
+    let (_, mut follower, mut draft) = begin();
     follower.apply(&batch(&mut draft, b"1"));
     assert_eq!(blocks(&follower, 1)[0][0], 1);
 
-    assert!(draft.try_use_second_layouts());
+    draft.use_second_layouts();
     follower.apply(&batch(&mut draft, b"2"));
     let restored = restore(Restoring::default(), &blocks(&follower, 1)).unwrap();
     assert_eq!(blocks(&restored, 1)[0][0], 2);

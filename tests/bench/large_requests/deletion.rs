@@ -119,7 +119,7 @@ impl Observer {
         let etcd = connect(&address).await;
         data::expect_count(&etcd, keys).await?;
         let config = ClientConfig { timeout: BYSTANDER_TIMEOUT, ..ClientConfig::new([address]) };
-        let native = kv_client::Client::connect(config)?;
+        let native = kv_client::ClientBuilder::from(config).build()?;
         // The first read opens the connection, which is not part of the measurement.
         read_locally(native.clone()).await?;
         Ok(Self { etcd, native })

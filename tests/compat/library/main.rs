@@ -20,27 +20,30 @@ const PROGRAMS: u64 = 52;
 #[tokio::main(flavor = "current_thread")]
 async fn main() {
     let arguments = Vec::from_iter(std::env::args().skip(1));
+    let this = std::env::current_exe().unwrap();
 
     match Vec::from_iter(arguments.iter().map(String::as_str))[..] {
-        ["check", old] => check(Path::new(old), &std::env::current_exe().unwrap()),
+        ["check-data", old] => check_data(Path::new(old), &this),
+        ["check", old] => {
+            check_data(Path::new(old), &this);
+            upgrades_and_rolls_back(Path::new(old), &this);
+            println!("library: a mixed cluster upgrades and rolls back");
+        }
         ["first", id, directory, ref addresses @ ..] => {
             program::run::<First>(id.parse().unwrap(), directory, addresses).await
         }
         ["held" | "second", id, directory, ref addresses @ ..] => {
             program::run::<Second>(id.parse().unwrap(), directory, addresses).await;
         }
-        _ => panic!("usage: library check PROGRAM_OF_A_RELEASE"),
+        _ => panic!("usage: library check|check-data PROGRAM_OF_A_RELEASE"),
     }
 }
 
-fn check(old: &Path, new: &Path) {
+fn check_data(old: &Path, new: &Path) {
     let refusals = (0..PROGRAMS).filter(|seed| !data_opens(old, new, *seed)).count();
     println!(
         "library: the data of {PROGRAMS} generated programs opens; the release had refused something of {refusals}"
     );
-
-    upgrades_and_rolls_back(old, new);
-    println!("library: a mixed cluster upgrades and rolls back");
 }
 
 /// Returns whether the release has done all that it was asked. 0.1.5 refuses some sound commands and snapshots.
@@ -51,8 +54,13 @@ fn data_opens(old: &Path, new: &Path, seed: u64) -> bool {
 
     cluster.restart(0, new, "first");
     cluster.expect(0, "intact", &format!("[{seed}]"));
-    cluster.expect(0, &format!("put {seed}"), "ok");
-    cluster.expect(0, "backup", "ok");
+
+    // A text that is made from a `HashMap` needs a line in the program, which the release does not know.
+    let needs_line = format!("{:?}", shapes::values(seed)).contains("Json");
+    for request in [&format!("put {seed}"), "backup"] {
+        let answer = cluster.ask(0, request);
+        assert!(answer == "ok" || (needs_line && answer.contains(r#"= &["json"];"#)), "{request}: {answer}");
+    }
 
     answers == ["ok", "ok"]
 }

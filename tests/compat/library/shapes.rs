@@ -36,7 +36,7 @@ types! {
         Grant(Grant),
         Open(Open),
         Record(Record),
-        Json(JsonText),
+        Json { json: JsonText },
     }
 
     #[serde(tag = "type")]
@@ -139,6 +139,6 @@ fn draw(layers: &[u64], random: &mut Pcg64Mcg) -> Shape {
             let patch = is_first.then_some((small % 2 == 0).then_some(small));
             Shape::Record(Record { main_value: part(), tags: items.collect(), patch, retired: 0 })
         }
-        _ => Shape::Json(JsonText(items.map(|key| (key, small)).collect())),
+        _ => Shape::Json { json: JsonText(items.map(|key| (key, small)).collect()) },
     }
 }

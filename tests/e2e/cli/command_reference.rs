@@ -4,7 +4,7 @@
 
 use std::fmt::Write;
 
-use raftctl::{completions, help};
+use raftctl::tooling::{completions, help};
 use raftd_local::cargo::workspace_root;
 
 const PAGE: &str = "docs/reference/commands.md";

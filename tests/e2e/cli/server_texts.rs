@@ -52,9 +52,9 @@ fn the_refusals_of_a_cluster_at_the_first_level_are_recognised() {
 
     let operations = MAX_TRANSACTION_OPERATIONS + 1;
     let long = ctl.run(&["txn", &format!("then {}", "set a 1;".repeat(operations))]).json();
-    assert!(says(long["message"].as_str().unwrap(), Meaning::TooLongForFirstForm), "{long}");
+    assert!(says(long["message"].as_str().unwrap(), Meaning::TooLongForPlainForm), "{long}");
 
     // The store's own words, for a transaction that has reached the log.
     let refusal = Refusal::TooManyOperations { operations: operations as u64 };
-    assert!(says(&refusal.to_string(), Meaning::TooLongForFirstForm), "{refusal}");
+    assert!(says(&refusal.to_string(), Meaning::TooLongForPlainForm), "{refusal}");
 }

@@ -5,14 +5,14 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use kv_client::{Client, ClientConfig, Consistency, Lock, Operation, Transaction};
+use kv_client::{Client, Consistency, Lock, Operation, Transaction};
 use raftd_tests::Cluster;
 use tokio::runtime::Runtime;
 
 const TTL: Duration = Duration::from_secs(2);
 
 fn client(cluster: &Cluster) -> Client {
-    Client::connect(ClientConfig::new(cluster.endpoints())).unwrap()
+    kv_client::Client::builder(cluster.endpoints()).build().unwrap()
 }
 
 fn runtime() -> Runtime {

@@ -36,7 +36,6 @@ fn at_level_3_a_transaction_that_reads_too_much_writes_nothing() {
 
     assert_eq!(ctl.run(&["txn", "then get k; get k; set seen 1"]).json()["error"], "too_large");
     ended(&ctl, "get seen", 1);
-    assert_eq!(ctl.run(&["txn", "then get k; set seen 1"]).done()["results"][0]["found"], true);
 }
 
 /// One line for each command that can write `value`.

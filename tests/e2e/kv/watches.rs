@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use kv_client::{Client, ClientConfig, Notice, Operation, Transaction, Watch, WatchRequest};
-use kv_store::api::{WatchEvent, WatchTarget};
+use kv_client::{Client, KeyChange, KeysNotice, KeysWatch, KeysWatchRequest, Operation, Transaction};
 use raftd_tests::Cluster;
 use raftd_tests::patience::PATIENCE;
 use raftd_tests::shorthand::{done, text};
@@ -18,15 +17,14 @@ const PARTS: usize = 20;
 
 const REVISIONS: usize = 4;
 
-async fn watch(client: &Client, prefix: &'static str) -> Watch {
-    let target = WatchTarget::Prefix(prefix.into());
-    client.watch(WatchRequest { target, from: None, previous: false }).await.unwrap()
+async fn watch(client: &Client, prefix: &'static str) -> KeysWatch {
+    client.watch_keys(KeysWatchRequest::prefix(prefix)).await.unwrap()
 }
 
-async fn event(watch: &mut Watch) -> WatchEvent {
+async fn event(watch: &mut KeysWatch) -> KeyChange {
     loop {
-        if let Notice::Event(event) = watch.next().await.unwrap() {
-            return event;
+        if let KeysNotice::Change(event) = watch.next().await.unwrap() {
+            return *event;
         }
     }
 }
@@ -35,7 +33,7 @@ async fn event(watch: &mut Watch) -> WatchEvent {
 #[tokio::test]
 async fn an_unread_watch_blocks_no_other_and_misses_nothing() {
     let cluster = Cluster::start(3);
-    let client = Client::connect(ClientConfig::new([cluster.address(1)])).unwrap();
+    let client = kv_client::Client::builder([cluster.address(1)]).build().unwrap();
     let (mut unread, mut read) = (watch(&client, "big/").await, watch(&client, "small/").await);
     let mut revisions = Vec::new();
     for number in 0..REVISIONS {
@@ -123,10 +121,13 @@ fn a_watch_follows_a_range_and_says_why_keys_went() {
 
 #[tokio::test]
 async fn a_watch_of_a_range_resumes_at_other_nodes_without_a_gap() {
-    use kv_client::{Client, ClientConfig, Keys, KeysNotice, KeysWatchRequest, Op, Put, Txn};
+    use kv_client::{ClientConfig, Keys, KeysNotice, KeysWatchRequest, Op, Put, Txn};
 
     let mut cluster = Cluster::start(3);
-    let client = Client::connect(ClientConfig { timeout: PATIENCE, ..ClientConfig::new(cluster.endpoints()) }).unwrap();
+    let client =
+        kv_client::ClientBuilder::from(ClientConfig { timeout: PATIENCE, ..ClientConfig::new(cluster.endpoints()) })
+            .build()
+            .unwrap();
     let write = Op::Txn(Txn { then: ["a", "b", "c"].map(|key| Op::Put(Put::new(key, ""))).into(), ..Txn::default() });
     let first = client.execute(write.clone()).await.unwrap().revision;
     let request =

@@ -7,8 +7,8 @@ use super::storage::tool;
 use crate::security::users::{SECRET, password_file, user};
 
 /// Runs the requests, and returns what `raftd log` names in each of their entries.
-fn logged(flags: &[&str], requests: &[&str]) -> Vec<String> {
-    let mut cluster = Cluster::start_with(1, flags);
+fn logged(requests: &[&str]) -> Vec<String> {
+    let mut cluster = Cluster::start(1);
     let address = cluster.address(1);
     let mut redis = Redis::ready(&address);
     for request in requests {
@@ -23,7 +23,7 @@ fn logged(flags: &[&str], requests: &[&str]) -> Vec<String> {
 }
 
 #[test]
-fn the_log_names_the_keys_of_every_kind_of_change_at_both_feature_levels() {
+fn the_log_names_the_keys_of_every_kind_of_change() {
     let steps = [
         ("HSET h a 1", r#"changed="redis/0/h""#),
         ("HSET h b 2 c 3", r#"changed="redis/0/h""#),
@@ -37,23 +37,20 @@ fn the_log_names_the_keys_of_every_kind_of_change_at_both_feature_levels() {
         ("SET \x1b[2J\" 1", r#"changed="redis/0/\x1b[2J\"""#),
         ("FLUSHALL", r#"flushed="redis/0/" flushed="redis/12/""#),
     ];
-    for level in ["5", "6"] {
-        let names = logged(&["--max-feature-level", level], &steps.map(|(request, _)| request));
-        assert_eq!(names, steps.map(|(_, names)| names));
-    }
+    assert_eq!(logged(&steps.map(|(request, _)| request)), steps.map(|(_, names)| names));
 }
 
 #[test]
 fn the_log_tells_an_expiry_from_a_deletion_and_cuts_long_names() {
     let long = "n".repeat(300);
-    let names = logged(&[], &[&format!("LPUSH {long} 1"), "SET brief 1 PX 1"]).join(" ");
+    let names = logged(&[&format!("LPUSH {long} 1"), "SET brief 1 PX 1"]).join(" ");
     let start = &long[..256];
     assert_eq!(names, format!(r#"changed_start="redis/0/{start}" changed="redis/0/brief" expired="redis/0/brief""#));
 }
 
 #[test]
 fn a_command_that_changes_nothing_has_no_entry() {
-    assert_eq!(logged(&[], &["FLUSHALL", "SADD s a", "SREM s b", "LPOP none"]).len(), 1);
+    assert_eq!(logged(&["FLUSHALL", "SADD s a", "SREM s b", "LPOP none"]).len(), 1);
 }
 
 #[test]

@@ -2,7 +2,6 @@
 
 use std::sync::Mutex;
 
-use raftd_tests::http::scrape;
 use raftd_tests::patience::until;
 use raftd_tests::redis::insist;
 use raftd_tests::{Cluster, Redis};
@@ -90,22 +89,4 @@ fn a_long_reply_arrives_after_the_leader_has_changed_and_its_connection_goes_on(
         reader.send(&["QUIT"]).unwrap();
         assert!(reader.read_to_end().unwrap() == (long_reply(&element) + "$1\r\n1\r\n+OK\r\n").as_bytes());
     }
-}
-
-#[test]
-fn below_the_feature_level_the_connections_are_closed_after_their_replies_and_counted() {
-    let mut cluster = Cluster::start_with(3, &[STEADY, ["--max-feature-level", "6"]].concat());
-    let (leader, follower) = roles(&cluster);
-    let element = "x".repeat(1 << 20);
-    let (mut idle, readers) = transfer_during_long_replies(&cluster, &element);
-
-    assert!(idle.receive().is_err());
-    assert_eq!(Redis::ready(&cluster.address(follower)).ask("INCR n"), "1");
-    for reader in readers {
-        assert!(reader.read_to_end().unwrap() == long_reply(&element).as_bytes());
-    }
-    cluster.node(leader).wait_for_log("closed Redis connections: this node gives up");
-    assert!(
-        scrape(&cluster.address(leader))[r#"raftd_redis_closed_connections_total{reason="leader_changed"}"#] >= 3.0
-    );
 }

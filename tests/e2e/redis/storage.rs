@@ -115,7 +115,7 @@ fn every_backup_and_a_recovery_have_the_data() {
 
 #[test]
 fn redis_clients_wait_for_their_feature_level() {
-    let cluster = Cluster::start_with(1, &["--max-feature-level", "4"]);
+    let cluster = Cluster::start_with(1, &["--max-feature-level", "6"]);
     let reply = Redis::connect(&cluster.address(1)).unwrap().ask("SET a 1");
-    assert!(reply.starts_with("LOADING Redis clients need feature level 5"), "{reply}");
+    assert!(reply.starts_with("LOADING Redis clients need feature level 7"), "{reply}");
 }

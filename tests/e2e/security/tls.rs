@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 use bytes::{Bytes, BytesMut};
-use kv_client::{Options, Tls};
+use kv_client::Tls;
 use kv_store::api::{Request, RequestBody};
 use raft_net::{
     Announcement, Dialer, Encryption, Frame, FrameKind, Hello, LinkKind, PROTOCOL_VERSIONS, PeerHello, Role, Stream,
@@ -64,7 +64,10 @@ impl Secured {
         let hello = Hello { versions: PROTOCOL_VERSIONS, cluster: None, role };
         let (dialer, encryption) =
             (Dialer::new(self.cluster.address(1)), tls.as_ref().map(|tls| tls as &dyn Encryption));
-        let opened = dialer.open(encryption, &hello, &Announcement::of_level(u32::MAX), PATIENCE, 1 << 20).await;
+        let mut announcement = Announcement::of_level(u32::MAX);
+        announcement.link_version = 4;
+
+        let opened = dialer.open(encryption, &hello, &announcement, PATIENCE, 1 << 20).await;
         opened.map(|(connection, ..)| connection.into_inner()).map_err(|error| error.to_string())
     }
 
@@ -285,10 +288,8 @@ fn a_running_cluster_migrates_to_tls_under_load() {
     until(|| plaintext_peers(&secured), |count| *count == 0.0);
 
     secured.ctl().run(&["del", "--all"]).done();
-    let mut options = Options::default();
-    options.tls =
-        Some(Tls::from_files(&secured.file("ca"), Some((&secured.file("root"), &secured.file("root-key")))).unwrap());
-    let load = Load::start_with(&endpoints, PATIENCE, &options);
+    let tls = Tls::from_files(&secured.file("ca"), Some((&secured.file("root"), &secured.file("root-key")))).unwrap();
+    let load = Load::start_with(&endpoints, PATIENCE, |builder| builder.tls(tls.clone()));
     restart_each(&mut secured, &[], &load);
     load.finish();
 }

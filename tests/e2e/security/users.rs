@@ -4,9 +4,7 @@ use std::process::Command;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use expectrl::{Expect, Session};
-use kv_client::{
-    Change, Client, ClientConfig, Consistency, Credentials, Notice, Options, Password, WatchRequest, WatchTarget,
-};
+use kv_client::{Change, Client, Consistency, Credentials, KeysNotice, KeysWatchRequest, Password};
 use kv_store::auth::Identity;
 use kv_store::{ClientId, Principal, SessionHeader, Stamp};
 use raftd_local::certificates;
@@ -258,23 +256,22 @@ fn passwords_come_from_a_prompt_or_the_environment_and_stay_out_of_the_history()
 async fn clients_with_credentials_continue_when_an_embedded_database_enables_users() {
     let folder = folder();
     let node = raftd::start(raftd::NodeConfig::alone(folder.path()), raftd::ServiceLimits::default()).unwrap();
-    let config = ClientConfig { timeout: PATIENCE, ..ClientConfig::new([node.address().to_string()]) };
-    let (password, mut options) = (Password::new(SECRET).unwrap(), Options::default());
-    options.credentials = Some(Credentials::new("root", password.clone()));
-    let (root, anonymous) = (Client::with_options(config.clone(), options).unwrap(), Client::connect(config).unwrap());
+    let builder = Client::builder([node.address().to_string()]).timeout(PATIENCE);
+    let password = Password::new(SECRET).unwrap();
+    let root = builder.clone().credentials(Credentials::new("root", password.clone())).build().unwrap();
+    let anonymous = builder.build().unwrap();
     root.increment("n", 1).await.unwrap();
-    let mut watch =
-        root.watch(WatchRequest { target: WatchTarget::Key("n".into()), from: None, previous: false }).await.unwrap();
+    let mut watch = root.watch_keys(KeysWatchRequest::key("n")).await.unwrap();
 
     anonymous.change_auth(Change::Enable { password: Some(password) }).await.unwrap();
     assert!(anonymous.get("n", Consistency::Local).await.unwrap_err().is_denied());
     assert_eq!(root.increment("n", 1).await.unwrap().result, 2);
     let event = loop {
-        if let Notice::Event(event) = watch.next().await.unwrap() {
+        if let KeysNotice::Change(event) = watch.next().await.unwrap() {
             break event;
         }
     };
-    assert_eq!(event.value.unwrap(), "2");
+    assert_eq!(event.current.unwrap().value, "2");
 
     // The program itself is anonymous unless it names a sender.
     let session = SessionHeader::only(ClientId(1), Stamp(0), Stamp(u64::MAX));

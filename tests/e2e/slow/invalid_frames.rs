@@ -9,7 +9,7 @@ use kv_store::{
 use raft_core::{Body, LogIndex, LogPosition, Message, Poll, Term};
 use raft_net::{
     ConnectError, Frame, FrameKind, HandshakeRefusal, Hello, LinkKind, PROTOCOL_VERSIONS, PeerHello, Role, Welcome,
-    connect, peer,
+    peer,
 };
 use raftd_tests::Cluster;
 use raftd_tests::patience::PATIENCE;
@@ -27,7 +27,11 @@ fn run<T>(test: impl Future<Output = T>) -> T {
 
 async fn handshake(address: &str, role: Role, cluster: Option<u128>) -> Result<(TcpStream, Welcome), ConnectError> {
     let hello = Hello { versions: PROTOCOL_VERSIONS, cluster, role };
-    let (connection, welcome) = connect(address, &hello, PATIENCE, LIMIT).await?;
+    let mut announcement = raft_net::Announcement::of_level(kv_store::FEATURE_LEVEL);
+    announcement.link_version = 4;
+
+    let (connection, welcome, _) =
+        raft_net::connect_announcing(address, &hello, &announcement, PATIENCE, LIMIT).await?;
     Ok((connection.into_inner(), welcome))
 }
 
@@ -64,7 +68,7 @@ fn request(body: RequestBody, payload: &[u8]) -> Vec<u8> {
 
 fn request_as(id: u64, body: RequestBody, payload: &[u8]) -> Vec<u8> {
     let request = Request { id, timeout_ms: 10_000, body };
-    frame(FrameKind::Request, &postcard::to_allocvec(&request).unwrap(), payload)
+    frame(FrameKind::Request, &postcard::to_vec(&request).unwrap(), payload)
 }
 
 fn envelope(command: Command) -> Bytes {
@@ -101,7 +105,7 @@ fn invalid_frames() -> Vec<(&'static str, Vec<u8>)> {
         ("reserved bytes", prefix(0, 0, 16, 1)),
         ("an unknown kind", prefix(0, 0, 99, 0)),
         ("a wrong checksum", flipped(get)),
-        ("a second handshake", frame(FrameKind::Hello, &postcard::to_allocvec(&hello).unwrap(), b"")),
+        ("a second handshake", frame(FrameKind::Hello, &postcard::to_vec(&hello).unwrap(), b"")),
         ("a response", frame(FrameKind::Response, b"", b"")),
         ("a vote", encoded(&peer::encode(&vote))),
         ("a message of a node", frame(FrameKind::Node, &[0, 0, 0], b"")),
@@ -313,8 +317,7 @@ fn peers_of_another_cluster_or_with_a_wrong_id_are_rejected() {
 
 #[test]
 fn a_peer_that_sends_invalid_messages_is_disconnected() {
-    // This peer announces no feature level, so its handshakes would be refused once the cluster has raised its own.
-    let mut cluster = Cluster::start_with(3, &["--max-feature-level", "0"]);
+    let mut cluster = Cluster::start(3);
     let leader = cluster.leader();
     let (target, impersonated) = (leader, leader % 3 + 1);
     let ctl = cluster.ctl();

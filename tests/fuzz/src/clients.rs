@@ -121,6 +121,6 @@ fn check_codec(frame: &Frame) {
 
 fn check_value<T: Serialize + DeserializeOwned + PartialEq + std::fmt::Debug>(bytes: &[u8]) {
     let Ok(value) = postcard::from_bytes::<T>(bytes) else { return };
-    let written = postcard::to_allocvec(&value).expect("only memory is written to");
+    let written = postcard::to_vec(&value).expect("only memory is written to");
     assert_eq!(postcard::from_bytes(&written), Ok(value), "it is read as it was written");
 }

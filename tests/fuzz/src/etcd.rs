@@ -3,7 +3,8 @@
 use bytes::{Bytes, BytesMut};
 use etcd_api::{Message, TxnRequest, WatchRequest, grpc};
 use etcd_gateway::translate::{txn, watch::Watch};
-use kv_store::ops::{OPS_LEVEL, Op, OpEnvelope, OpRequest, OpResult, Write};
+use kv_store::ops::{OPS_LEVEL, Op, OpRequest, OpResult, Write};
+use kv_store::protocol::{AnyEnvelope, AnyWrite, LogEntry};
 use kv_store::{ClientId, KvStore, Principal, SessionHeader, Stamp};
 
 use crate::snapshot;
@@ -19,13 +20,17 @@ pub fn etcd(bytes: &[u8]) {
     let plans = read::<TxnRequest>(bytes).filter_map(|request| Some(txn::plan(&request).ok()?.txn));
     let mut writes: Vec<_> = plans.map(Op::Txn).filter(|op| op.validate().is_ok()).map(Write::Op).collect();
     let native = Bytes::copy_from_slice(bytes);
-    writes.extend(OpEnvelope::decode(&native).and_then(Result::ok).map(|envelope| envelope.write));
+    if let Ok(LogEntry::Write { envelope: AnyEnvelope { write: AnyWrite::Model(write), .. }, .. }) =
+        LogEntry::decode(&native)
+    {
+        writes.push(write);
+    }
     let mut store = KvStore::default();
     store.raise_feature_level(OPS_LEVEL);
     // Twice, so that comparisons meet the keys.
     for (index, write) in (1..).zip(writes.iter().chain(&writes)) {
         let envelope = envelope(index, write.clone());
-        assert_eq!(OpEnvelope::decode(&envelope.encode()), Some(Ok(envelope.clone())));
+        assert_eq!(LogEntry::decode(&envelope.encode()).as_ref(), Ok(&envelope));
         let reply = store.apply_with_results(index, Stamp(index), &envelope.encode());
         assert!(reply.results.is_empty() || OpResult::from_payload(&reply.results).is_some());
     }
@@ -53,12 +58,9 @@ fn read<M: Message + Clone + PartialEq + std::fmt::Debug>(bytes: &[u8]) -> impl 
     })
 }
 
-fn envelope(number: u64, write: Write) -> OpEnvelope {
-    OpEnvelope {
-        session: SessionHeader::only(ClientId(number), Stamp(0), Stamp(100)),
-        principal: Principal::nobody(),
-        write,
-    }
+fn envelope(number: u64, write: Write) -> LogEntry {
+    let (session, write) = (SessionHeader::only(ClientId(number), Stamp(0), Stamp(100)), AnyWrite::Model(write));
+    LogEntry::Write { sender: None, envelope: AnyEnvelope { session, principal: Principal::nobody(), write } }
 }
 
 const TXN: &str = r#"{"compare":[{"key":"YQ==","target":"MOD","result":"LESS","modRevision":"9","range_end":"AA=="}],

@@ -191,7 +191,7 @@ fn stream(frames: &[Frame]) -> Vec<u8> {
 
 fn request(id: u64, body: RequestBody, payload: Bytes) -> Frame {
     let request = Request { id, timeout_ms: 1_000, body };
-    let header = postcard::to_allocvec(&request).expect("only memory is written to").into();
+    let header = postcard::to_vec(&request).expect("only memory is written to").into();
     Frame { kind: FrameKind::Request, group: 0, header, payload }
 }
 

@@ -3,8 +3,8 @@
 use std::ffi::OsString;
 
 use kv_client::{Comparison, Operation, Relation, Test, Transaction};
-use raftctl::repl::Typed;
-use raftctl::{parse, txn, words};
+use raftctl::tooling::{Typed, check_command, parse_txn};
+use raftctl::words;
 use raftd::config::Loaded;
 use raftd::load_text;
 
@@ -58,8 +58,8 @@ pub fn repl_line(bytes: &[u8]) {
     }
     let quoted: Vec<String> = split.iter().map(|word| words::quote(word)).collect();
     assert_eq!(words::split(quoted.join(" ").as_bytes()).as_ref(), Ok(&split), "words are read as they are quoted");
-    if let Err(failure) = parse::command(&split) {
-        assert!(!failure.message.is_empty(), "an error says what is wrong");
+    if let Err(message) = check_command(&split) {
+        assert!(!message.is_empty(), "an error says what is wrong");
     }
 }
 
@@ -68,9 +68,10 @@ pub fn repl_line(bytes: &[u8]) {
 /// # Panics
 /// If something does not hold that must.
 pub fn transaction(bytes: &[u8]) {
-    let Ok(transaction) = txn::parse(bytes) else { return };
+    let parse = |text: &[u8]| parse_txn(text).ok()?.to_plain();
+    let Some(transaction) = parse(bytes) else { return };
     let written = written(&transaction);
-    assert_eq!(txn::parse(written.as_bytes()), Ok(transaction), "it is read as it is written: {written}");
+    assert_eq!(parse(written.as_bytes()), Some(transaction), "it is read as it is written: {written}");
 }
 
 /// The transaction in its own language.

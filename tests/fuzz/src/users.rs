@@ -2,9 +2,10 @@
 
 use bytes::Bytes;
 use kv_store::auth::{
-    AUTH_LEVEL, Action, Attributed, AuthRequest, AuthResponse, Change, Identity, Keys, Password, PasswordHash,
-    Permission, ROOT, Right, Token,
+    AUTH_LEVEL, AuthRequest, AuthResponse, Change, Identity, Keys, Password, PasswordHash, Permission, ROOT, Right,
+    Token,
 };
+use kv_store::protocol::LogEntry;
 use kv_store::{ClientId, KvStore, SessionHeader, Stamp};
 
 use crate::{seeds, snapshot};
@@ -15,9 +16,10 @@ use crate::{seeds, snapshot};
 /// If something does not hold that must.
 pub fn users(bytes: &[u8]) {
     for piece in pieces(bytes) {
-        if let Some(Ok(entry)) = Attributed::decode(&piece) {
-            assert_eq!(Attributed::may_change_auth(&piece), !matches!(entry.action, Action::Write(_) | Action::Op(_)));
-            assert_eq!(Attributed::decode(&entry.encode()), Some(Ok(entry)));
+        if let Ok(entry) = LogEntry::decode(&piece) {
+            let changes_users = matches!(entry, LogEntry::ChangeUsers { .. } | LogEntry::InitialRoot { .. });
+            assert_eq!(LogEntry::may_change_users(&piece), changes_users);
+            assert_eq!(LogEntry::decode(&entry.encode()), Ok(entry));
         }
         if let Some(Ok(request)) = AuthRequest::from_payload(&piece) {
             assert_eq!(AuthRequest::from_payload(&request.to_payload()), Some(Ok(request)));
@@ -83,11 +85,14 @@ fn changes() -> impl Iterator<Item = (SessionHeader, Change)> {
 
 /// A seed: the changes, then commands of their user.
 pub(crate) fn entries() -> Vec<u8> {
-    let hashed = changes().map(|(session, change)| {
-        Action::Change(session, Box::new(change.with_password(Some(PasswordHash::default()))))
+    let sender = Identity::OWNER;
+    let hashed = changes().map(|(session, change)| LogEntry::ChangeUsers {
+        sender,
+        session,
+        change: Box::new(change.with_password(Some(PasswordHash::default()))),
     });
-    let actions = [Action::Initialize(PasswordHash::default())].into_iter().chain(hashed);
-    let mut bytes = joined(actions.map(|action| Attributed::new(Identity::OWNER, action).encode()));
+    let entries = [LogEntry::InitialRoot { sender, hash: PasswordHash::default() }].into_iter().chain(hashed);
+    let mut bytes = joined(entries.map(|entry| entry.encode()));
     let (user, _) = store(&bytes).auth().password("a").expect("it was added");
     bytes.extend(joined(seeds::commands().iter().map(|envelope| user.attribute(envelope))));
     bytes

@@ -19,6 +19,11 @@ enum What {
         /// The folder with its raftd and raftctl
         programs: PathBuf,
     },
+    /// Upgrade a cluster of that release by stopping all of its nodes
+    AllAtOnce {
+        /// The folder with its raftd and raftctl
+        programs: PathBuf,
+    },
     /// Add the release to tests/compat/releases
     Record {
         /// The folder with its raftd and raftctl
@@ -32,6 +37,7 @@ fn main() {
     let in_folder = |folder: PathBuf| Programs { raftd: folder.join("raftd"), raftctl: folder.join("raftctl") };
     match Arguments::parse().what {
         What::Run { programs } => upgrade::upgrade(&in_folder(programs)),
+        What::AllAtOnce { programs } => upgrade::upgrade_all_at_once(&in_folder(programs)),
         What::Record { programs, release } => releases::record(&in_folder(programs), &release),
     }
 }

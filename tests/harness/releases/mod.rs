@@ -52,12 +52,8 @@ pub fn situations() -> Vec<PathBuf> {
     situations
 }
 
-/// Commands that were one byte over a limit which has been raised since, and the same at today's limit. The recorded error must
-/// still come there.
-const RAISED_LIMITS: [(&str, &str); 1] = [(
-    r"head -c 1048577 /dev/zero | tr '\0' x | raftctl set large -",
-    r"head -c 1572865 /dev/zero | tr '\0' x | raftctl set large -",
-)];
+/// What a recorded command has, and what it has after a step of the changelog. Its answer must stay the same.
+const UPGRADE_STEPS: [(&str, &str); 1] = [("6KiB --max-feature-level 5", "6KiB --max-feature-level 7")];
 
 /// Reads that name the oldest revision. A release may have stopped with a compaction due, which the node then makes in the
 /// background, so they are repeated until that is done.
@@ -71,7 +67,7 @@ pub fn check(programs: &Programs, situation: &Path) {
     let mut session = Session::of_copy(programs, situation);
     // It stops at the first difference: most of the later ones follow from it, and without a server every command times out.
     for (command, recorded) in answers(situation).0 {
-        let command = RAISED_LIMITS.iter().fold(command, |command, (then, now)| command.replace(then, now));
+        let command = UPGRADE_STEPS.iter().fold(command, |command, (then, now)| command.replace(then, now));
         let patience = if AFTER_COMPACTION.contains(&command.as_str()) { PATIENCE } else { Duration::ZERO };
 
         let compare = || recorded.broken_by(&session.output_of(&command));

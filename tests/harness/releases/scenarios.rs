@@ -405,7 +405,7 @@ fn redis_in_a_snapshot(session: &mut Session) -> String {
     let usage = begin_with_redis(session, SNAPSHOTS);
     fill_until_compacted(session, "raftctl");
     session.run("raftctl backup monday.raftd");
-    let held = format!("start 1 {SNAPSHOTS} --max-feature-level {}", redis_state::FEATURE_LEVEL);
+    let held = format!("start 1 {SNAPSHOTS} --max-feature-level {}", redis_state::WRITER_LEVEL);
     let restore =
         "rm -r n1; raftd restore --from monday.raftd --data-dir n1 --id 1 --cluster 1=127.0.0.1:7001 > /dev/null";
     format!("{}{held}\n{usage}stop\n{restore}\nstart 1\n({AWAIT_LEVEL}) > /dev/null\n{usage}stop", files("n1"))

@@ -120,7 +120,7 @@ impl Session {
             "redis" => Output { status: 0, lines: redis_commands::replies(&self.cluster.address(1), rest) },
             "send" => {
                 let response = response_to(&self.cluster.address(1), &from_hex(rest));
-                let body = postcard::to_allocvec(&response.body).expect("memory can be written");
+                let body = postcard::to_vec(&response.body).expect("memory can be written");
                 Output { status: 0, lines: vec![format!("body={}", to_hex(&body))] }
             }
             _ => {

@@ -1,14 +1,16 @@
-//! Upgrades a cluster of an earlier release node by node, while clients of both releases work.
+//! Upgrades a cluster of the last release node by node, while clients of both releases work.
 //!
 //! | module | does |
 //! |---|---|
 //! | `load` | clients that detect lost and repeated writes, stale reads and missing events |
-//! | `redis_writer` | the same for a Redis client, if the earlier release serves any |
+//! | `redis_writer` | the same for a Redis client |
 //! | `other_hosts` | upgrades a cluster without TLS whose nodes are on different hosts, and returns |
+//! | `all_at_once` | upgrades a cluster of any release by stopping all nodes |
 //! | `commands` | every command of `raftctl`, and which parts of the answers must not depend on the release |
 //!
 //! `cargo xtask upgrade` runs it. It panics with what was broken, and the servers' logs.
 
+mod all_at_once;
 mod commands;
 mod load;
 mod other_hosts;
@@ -16,6 +18,7 @@ mod redis_writer;
 
 use std::collections::BTreeMap;
 
+pub use all_at_once::upgrade_all_at_once;
 use load::Load;
 use raft_node::StateMachine as _;
 use raftd::machine::KvMachine;
@@ -72,7 +75,7 @@ pub fn upgrade(old: &Programs) {
         trial.check_under_both_leaders("two nodes upgraded, after a crash of each");
         trial.restart(second, Release::Old, End::Graceful);
         trial.check("one of them downgraded again");
-        trial.exchange_backups(Release::Old);
+        trial.exchange_backups();
         trial.restart(second, Release::New, End::Graceful);
         trial.admit(Release::Old);
         trial.admit(Release::New);
@@ -82,8 +85,7 @@ pub fn upgrade(old: &Programs) {
         if u64::from(KvMachine::new().feature_levels().supported) > trial.old_level {
             trial.wait_for_level();
             trial.check("the feature level is raised");
-            // Old clients can still make backups, with which a downgrade stays possible unless the data has a new layout.
-            trial.exchange_backups(trial.layout_after_raise());
+            trial.exchange_backups();
             trial.reject_old_release();
         }
         trial.finish();
@@ -124,11 +126,8 @@ impl<'a> Trial<'a> {
         let answers = commands::run_all(old, &cluster.address(1), cluster.folder());
         let runs = cluster.ids().into_iter().map(|id| (id, Release::Old)).collect();
         let status = cluster.ctl().run(&["status"]).done();
-        // Releases without feature levels support 0.
-        let old_level = status.pointer("/feature_level/supported").and_then(Value::as_u64).unwrap_or(0);
-        if old_level >= u64::from(redis_state::FEATURE_LEVEL) {
-            load.add_redis_writer(cluster.endpoints());
-        }
+        let old_level = status.pointer("/feature_level/supported").and_then(Value::as_u64).expect("it has a level");
+        load.add_redis_writer(cluster.endpoints());
         let trial = Self { cluster, old, runs, load, old_level, answers };
         trial.check("no node upgraded");
         trial
@@ -264,14 +263,8 @@ impl<'a> Trial<'a> {
         println!("  the old release is rejected: it can neither open a directory nor join");
     }
 
-    /// The release whose layout the data has at the raised level. The Redis writer's string is then stored in chunks.
-    fn layout_after_raise(&self) -> Release {
-        let without_chunks = u64::from(redis_state::FEATURE_LEVEL)..u64::from(redis_state::LARGE_VALUES_LEVEL);
-        if without_chunks.contains(&self.old_level) { Release::New } else { Release::Old }
-    }
-
-    /// Restores with each release the backup that the other one's client has made. The old one must refuse a new `layout`.
-    fn exchange_backups(&self, layout: Release) {
+    /// Restores with each release the backup that the other one's client has made.
+    fn exchange_backups(&self) {
         for (client, server) in [(Release::Old, Release::New), (Release::New, Release::Old)] {
             let programs =
                 Programs { raftctl: self.programs(client).raftctl.clone(), raftd: self.programs(server).raftd.clone() };
@@ -284,11 +277,10 @@ impl<'a> Trial<'a> {
                 self.load.advance();
             }
             let restored = run("raftd restore --from monday.raftd --data-dir n7 --id 7 --cluster 7=127.0.0.1:7007");
-            let is_readable = server == Release::New || layout == Release::Old;
-            assert_eq!(restored.status == 0, is_readable, "backed up by {client}, restored by {server}: {restored:?}");
+            assert_eq!(restored.status, 0, "backed up by {client}, restored by {server}: {restored:?}");
             assert_eq!(run("rm monday.raftd && rm -rf n7").status, 0);
         }
-        println!("  the releases exchanged backups with the layout of {layout}");
+        println!("  the releases exchanged backups");
     }
 
     fn finish(mut self) {

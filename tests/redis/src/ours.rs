@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use redis_engine::{Bench, ClientId};
+use redis_engine::{Bench, ClientEvent, ClientId};
 
 use crate::side::{CLOSED, CONNECTIONS, Event, START_MS, Side};
 
@@ -30,7 +30,7 @@ impl Side for Ours {
             }
             Event::Reconnect(index) => {
                 let id = connections.get_mut(*index).context("no such connection")?;
-                bench.executor.handle_input_ended(*id);
+                bench.executor.step(redis_engine::Event::Client(*id, ClientEvent::InputEnded));
                 bench.settle();
                 bench.disconnect(*id);
                 *id = bench.connect();

@@ -1,8 +1,9 @@
 //! The envelopes of clients, of either version.
 
 use bytes::Bytes;
-use kv_store::ops::{Op, OpEnvelope, Write};
-use kv_store::{Command, Envelope, EnvelopeError, SessionHeader};
+use kv_store::ops::{Op, Write};
+use kv_store::protocol::{AnyWrite, LogEntry};
+use kv_store::{Command, SessionHeader};
 
 /// What an envelope requests.
 #[derive(Debug)]
@@ -18,10 +19,14 @@ impl Content {
     }
 }
 
-/// Reads a client's envelope of either version.
-pub(crate) fn open(envelope: &Bytes) -> Result<(SessionHeader, Content), EnvelopeError> {
-    match OpEnvelope::decode(envelope) {
-        Some(decoded) => decoded.map(|envelope| (envelope.session, Content::Op(envelope.write))),
-        None => Envelope::decode(envelope).map(|envelope| (envelope.session, Content::Command(envelope.command))),
-    }
+/// Reads a client's envelope of either version, with or without its sender.
+pub(crate) fn open(envelope: &Bytes) -> Result<(SessionHeader, Content), String> {
+    let entry = LogEntry::decode(envelope).map_err(|error| error.to_string())?;
+    let LogEntry::Write { envelope, .. } = entry else { return Err(format!("{entry:?} is no write")) };
+
+    let content = match envelope.write {
+        AnyWrite::Plain(command) => Content::Command(command),
+        AnyWrite::Model(write) => Content::Op(write),
+    };
+    Ok((envelope.session, content))
 }

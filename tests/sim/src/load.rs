@@ -49,8 +49,7 @@ pub(crate) fn play(world: &mut World, plan: LoadPlan) {
     let Some(leader) = world.leader() else { return };
 
     let only = plan.gateway.map(|offset| (leader + offset) % world.scenario.nodes);
-    let LoadPlan { is_one_shot, is_of_earlier_release, .. } = plan;
-    let habits = Habits { only, is_one_shot, is_of_earlier_release, timeout: ClientConfig::default().timeout };
+    let habits = Habits { only, is_one_shot: plan.is_one_shot, timeout: ClientConfig::default().timeout };
     let writer = world.start_program(habits);
     let bystander = world.start_program(habits);
     let impatient = world.start_program(Habits { timeout: IMPATIENT_TIMEOUT, ..habits });
@@ -75,8 +74,7 @@ pub(crate) fn play(world: &mut World, plan: LoadPlan) {
         load.slow_down(150, 20 * SECONDS);
     }
 
-    let retried_by_followers = plan.is_of_earlier_release && plan.gateway != Some(0);
-    let copies = serving::check_few_copies(&world.checkers.ledger, retried_by_followers);
+    let copies = serving::check_few_copies(&world.checkers.ledger);
     world.require_property("A retry adds no work", copies);
 }
 
@@ -112,10 +110,6 @@ impl Load<'_> {
         }
         self.offer(CAPACITY / 10, RECOVERY_TIME + 3 * SECONDS);
 
-        // Those clients repeat each write during the pause, at other servers too, and so exceed the capacity.
-        if self.plan.is_of_earlier_release {
-            return;
-        }
         let patient = self.world.crowd.ended.iter().filter(|write| write.purpose != Purpose::Impatient);
         let served = serving::check_served(patient, &(begin..self.world.now));
         self.world.require_property("A pause is not overload", served);

@@ -10,8 +10,10 @@ use kv_service::{ClientService, DerivedKey, KvMachine, PasswordJob, Waiting};
 use kv_store::{KvStore, Revision};
 use raft_core::{DiskId, Instant, NodeId};
 use raft_net::Frame;
-use raft_node::driver::{Event, LogJob, Server, Settings};
-use raft_node::{ConnectionId, DiskQueue, Failure, LogRead, NodeConfig, PeerIdentity, SnapshotJob, SnapshotWorker};
+use raft_node::driver::{Event, Server, Settings};
+use raft_node::{
+    ConnectionId, DiskJob, DiskQueue, Failure, LogRead, NodeConfig, PeerIdentity, SnapshotJob, SnapshotWorker,
+};
 use raft_storage::{LogReader, MemDisk, Storage};
 use tokio::sync::oneshot;
 
@@ -145,9 +147,9 @@ pub(crate) struct Process {
     pub(crate) will_step: bool,
     pub(crate) wakeup: Option<Time>,
     /// Jobs that wait for the disk.
-    pub(crate) jobs: Vec<LogJob>,
+    pub(crate) jobs: Vec<DiskJob>,
     /// Jobs that the disk works on.
-    pub(crate) working: Option<Vec<LogJob>>,
+    pub(crate) working: Option<Vec<DiskJob>>,
     /// Jobs that wait for space.
     pub(crate) queue: DiskQueue,
     /// Whether the next check for space is scheduled.

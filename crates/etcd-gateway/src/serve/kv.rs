@@ -92,7 +92,7 @@ async fn write(call: &Call, request: &PutRequest) -> Result<Answer<PutResponse>,
     let put = txn::put(request)?;
     let (client, _taken) = call.writer(request.key.len() + request.value.len()).await?;
     let revision = match put {
-        // Most puts are plain ones, for which `set` uses the cheaper command of the first release if the value fits.
+        // Most puts are plain ones, for which `set` uses the cheaper plain command if the value fits.
         Put { key, value: Some(value), lease: PutLease::None } if key.len() <= kv_store::MAX_KEY_BYTES => {
             client.set(key, value).await.map(|written| written.revision)
         }

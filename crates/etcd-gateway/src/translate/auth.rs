@@ -10,7 +10,7 @@ use kv_store::Stamp;
 
 /// The token of etcd's clients: the native one with its user. Every node of the cluster accepts it.
 pub(crate) fn token(user: &str, token: &Token) -> String {
-    BASE64_URL_SAFE_NO_PAD.encode(postcard::to_allocvec(&(user, token)).expect("only memory is written to"))
+    BASE64_URL_SAFE_NO_PAD.encode(postcard::to_vec(&(user, token)).expect("only memory is written to"))
 }
 
 /// The user that a token names, and its proof. A malformed token becomes one that is never valid, so the node decides about

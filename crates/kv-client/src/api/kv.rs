@@ -209,7 +209,7 @@ impl Client {
         }
     }
 
-    /// Writes a value if `condition` holds, for a call whose values are too large for a command of the first release.
+    /// Writes a value if `condition` holds, for a call whose values are too large for a plain command.
     ///
     /// The future is boxed, so that this rare case does not enlarge the future of every `set`.
     fn put_large(

@@ -17,7 +17,7 @@ use std::pin::{Pin, pin};
 use std::time::Duration;
 
 use bytes::Bytes;
-use kv_store::api::{Consistency, WatchTarget};
+use kv_store::api::Consistency;
 use kv_store::{Comparison, Item, Relation, Revision, Test};
 use tokio::time::{sleep, sleep_until};
 
@@ -26,8 +26,7 @@ use crate::api::kv::{GetResponse, SetOptions};
 use crate::api::range::ScanRequest;
 use crate::client::Client;
 use crate::error::{Error, ErrorKind};
-use crate::watch::resume::{Delivery, ResumingWatch};
-use crate::watch::transport::V1;
+use crate::watch::request::{KeysNotice, KeysWatchRequest};
 
 /// The pause before a write is repeated that was refused because of overload.
 const OVERLOAD_PAUSE: Duration = Duration::from_millis(500);
@@ -261,10 +260,9 @@ impl Lock {
 impl Client {
     /// Waits until `key` is deleted at `from` or later, or until that cannot be told.
     async fn wait_for_delete(&self, key: Bytes, from: Revision) {
-        let transport = V1 { target: WatchTarget::Key(key), previous: false };
-        let Ok(mut watch) = ResumingWatch::start(self, transport, Some(from)).await else { return };
-        while let Ok(delivery) = watch.next().await {
-            if matches!(&delivery, Delivery::Event(event) if event.value.is_none()) {
+        let Ok(mut watch) = self.watch_keys(KeysWatchRequest::key(key).starting_at(from)).await else { return };
+        while let Ok(notice) = watch.next().await {
+            if matches!(&notice, KeysNotice::Change(change) if change.current.is_none()) {
                 return;
             }
         }

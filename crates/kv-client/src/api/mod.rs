@@ -1,6 +1,6 @@
 //! The public calls, one file per topic. Each turns its arguments into a request, and the response into a result.
 //!
-//! A call sends the first release's form of its request (a `Command` or a `Query`) wherever that has the same result, because
+//! A call sends the plain form of its request (a `Command` or a `Query`) wherever that has the same result, because
 //! every server executes it at every feature level. Anything else is sent as an operation of [`kv_store::ops`].
 //!
 //! | module | calls |
@@ -50,6 +50,6 @@ pub struct WriteResponse<T> {
 pub struct Detailed<T> {
     /// The result.
     pub found: T,
-    /// Its details; `None` from a server of the first release.
+    /// Its details; `None` from mini-raftd.
     pub details: Option<Details>,
 }

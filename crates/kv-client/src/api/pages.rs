@@ -8,7 +8,7 @@ use std::time::Instant;
 
 use bytes::Bytes;
 use kv_store::api::Consistency;
-use kv_store::ops::{Get, Op, OpResult, Page, Read};
+use kv_store::ops::{Page, Read};
 use kv_store::protocol::{
     At, Direction, KeysPart, LISTED_BYTES, Listed, ListedItem, Listing, MAX_LISTED_SPANS, PinId, Span, Trail,
     TransferPart, Wanted, disguise,
@@ -16,7 +16,6 @@ use kv_store::protocol::{
 use kv_store::{Keys, Revision};
 
 use super::read_ahead::ReadAhead;
-use super::txn::OpResponse;
 use crate::call::request::CallRequest;
 use crate::client::{Client, unexpected};
 use crate::error::{Error, ErrorKind};
@@ -230,8 +229,7 @@ impl Pages {
         let request = CallRequest::ReadOp(read, pin.consistency);
         let (body, payload) = match pin.client.call(request, deadline).await {
             Ok(response) => response,
-            // Boxed, so that the future of every read stays small.
-            Err(error) => return Box::pin(Self::recover(all, error)).await,
+            Err(error) => return Err(if let [first, ..] = all { first.explained(error) } else { error }),
         };
         let listed = Listed::from_payload(&payload).filter(|listed| !listed.is_empty());
         let (current, listed) = disguise::acknowledged_at(&body).zip(listed).ok_or_else(|| unexpected(&body))?;
@@ -243,15 +241,6 @@ impl Pages {
         }
         pin.set_held(is_held);
         Ok(())
-    }
-
-    /// Reads the pages in another way, or explains the `error` of their request.
-    async fn recover(all: &mut [Self], error: Error) -> Result<(), Error> {
-        match all {
-            [only] if error.is_unknown_request() => only.fetch_from_old_server(error).await,
-            [first, ..] => Err(first.explained(error)),
-            [] => Err(error),
-        }
     }
 
     /// The request for its next page, if the request has `room` for more spans and bytes.
@@ -299,7 +288,7 @@ impl Pages {
         (self.received, self.beyond) = (Some(items), beyond);
     }
 
-    /// Moves past a page in the form of release 0.1.1.
+    /// Moves past the page of a single operation.
     pub(super) fn receive_page(&mut self, Page { items, counted, next }: Page, current: Revision) {
         self.listing(&mut (1, 1));
         let is_full = items.len() as u64 == self.wanted.limit && !self.wanted.count;
@@ -310,23 +299,6 @@ impl Pages {
         };
         let items = items.into_iter().map(ListedItem::whole).collect();
         self.receive(Listed { items, counted, beyond, spans: usize::from(rest.is_none()), rest }, current);
-    }
-
-    /// Reads from a server of release 0.1.1, which has no pins. It has answered the request for a listing with `error`.
-    async fn fetch_from_old_server(&mut self, error: Error) -> Result<(), Error> {
-        let (Some(Span::Stored(keys, at)), Direction::Ascending) = (self.spans.front(), self.wanted.direction) else {
-            return Err(error);
-        };
-        let Wanted { limit, count, ref value_part, .. } = self.wanted;
-        let get = Get { keys: keys.clone(), limit, keys_only: value_part.is_empty(), count };
-        let read = match *at {
-            At::Now => Read::Op(Op::Get(get)),
-            At::Named(revision) | At::Pinned(revision) => Read::Past(get, revision),
-        };
-        let OpResponse { mut results, revision } = self.pin.client.read_op(read, self.pin.consistency).await?;
-        let Some(OpResult::Got(page)) = results.pop() else { return Err(unexpected(&results)) };
-        self.receive_page(page, revision);
-        Ok(())
     }
 
     /// A caller that named no revision cannot act on its compaction.

@@ -14,7 +14,7 @@ use crate::call::request::{CallRequest, When};
 use crate::client::{Client, unexpected};
 use crate::error::Error;
 
-/// The form of the first release.
+/// The plain form.
 impl Client {
     pub(super) async fn write(&self, command: Command, deadline: Instant) -> Result<Outcome, Error> {
         match self.call(CallRequest::write(command), deadline).await? {
@@ -35,8 +35,8 @@ impl Client {
         Ok(WriteResponse { result, revision: outcome.revision })
     }
 
-    /// Runs a transaction in the first release's form. Returns whether its comparisons held, and its results.
-    pub(crate) async fn send_v1_txn(
+    /// Runs a transaction in the plain form. Returns whether its comparisons held, and its results.
+    pub(crate) async fn send_plain_txn(
         &self,
         transaction: Transaction,
     ) -> Result<WriteResponse<(bool, Vec<OperationResult>)>, Error> {
@@ -70,7 +70,7 @@ impl Client {
         Ok(self.read_with(query, when, ReadOptions::default()).await?.0)
     }
 
-    /// Reads with the details that `options` request. A server of the first release sends none.
+    /// Reads with the details that `options` request. mini-raftd sends none.
     pub(super) async fn read_with(
         &self,
         query: Query,

@@ -10,7 +10,7 @@ use kv_store::{LeaseId, Revision};
 use super::lease::ttl_ms;
 use crate::call::request::CallRequest;
 use crate::client::{Client, unexpected};
-use crate::error::{Error, ErrorKind};
+use crate::error::Error;
 
 #[doc(hidden)]
 impl Client {
@@ -47,9 +47,8 @@ impl Client {
     }
 
     async fn read_survey(&self, survey: Survey, consistency: Consistency) -> Result<(Surveyed, Revision), Error> {
-        let read = self.call(CallRequest::ReadOp(Read::Survey(survey), consistency), self.deadline()).await;
-        let too_old = || Error::new(ErrorKind::Server, "the server's release does not know this request; upgrade it");
-        let (body, payload) = read.map_err(|error| if error.is_unknown_request() { too_old() } else { error })?;
+        let (body, payload) =
+            self.call(CallRequest::ReadOp(Read::Survey(survey), consistency), self.deadline()).await?;
         Surveyed::from_payload(&payload).zip(disguise::acknowledged_at(&body)).ok_or_else(|| unexpected(&body))
     }
 }

@@ -7,6 +7,7 @@ use kv_store::{OperationResult, Revision};
 use super::WriteResponse;
 use crate::client::{Client, unexpected};
 use crate::error::{Error, ErrorKind};
+use kv_store::Transaction;
 
 /// The result of [`Client::txn`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,19 +48,14 @@ impl Client {
     /// # }
     /// ```
     ///
-    /// A transaction works with servers of every release if it only compares single keys, sets values of up to 1 MiB without a
-    /// lease, and deletes keys or prefixes, with at most 128 entries in each list. Any other transaction needs servers of
-    /// release 0.1.1 or later, and feature level 3 if it writes.
-    ///
-    /// From feature level 4 on, a transaction is one revision however many keys it deletes or compares, and each read returns all
-    /// its keys. Below it, a deletion may stop with `more`, and a read with `next`.
+    /// A transaction is one revision however many keys it deletes or compares, and each read returns all its keys.
     ///
     /// # Errors
     /// [`ErrorKind::TooLarge`] if the transaction exceeds a limit. If the store refuses one operation, none is applied, and
     /// [`Error::refusal`] has the reason.
     pub async fn txn(&self, txn: Txn) -> Result<TxnResponse, Error> {
-        if let Some(transaction) = txn.to_equivalent_v1() {
-            let WriteResponse { result: (succeeded, results), revision } = self.send_v1_txn(transaction).await?;
+        if let Some(transaction) = txn.to_equivalent_plain() {
+            let WriteResponse { result: (succeeded, results), revision } = self.send_plain_txn(transaction).await?;
             let converted = results.iter().map(OperationResult::to_model).collect::<Option<_>>();
             let results = converted.ok_or_else(|| unexpected(&results).in_doubt(true))?;
             return Ok(TxnResponse { succeeded, results, revision });
@@ -92,5 +88,27 @@ impl Client {
             return Err(Error::new(ErrorKind::Invalid, "the operation may write; use `execute`"));
         }
         self.read_op(Read::Op(op), consistency).await
+    }
+}
+
+/// The result of [`Client::transact`]. That of [`Client::txn`] is a [`TxnResponse`](crate::TxnResponse).
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TransactionResponse {
+    /// Whether all comparisons held, so that `then` ran instead of `otherwise`.
+    pub succeeded: bool,
+    /// The results of the operations that ran, in order.
+    pub results: Vec<OperationResult>,
+}
+
+impl Client {
+    /// Runs a transaction on single keys and prefixes, as one command. Unlike [`Client::txn`], it never needs a second round trip, and
+    /// works with mini-raftd if it reads.
+    ///
+    /// # Errors
+    /// [`TooLarge`](crate::ErrorKind::TooLarge) if a list has more than 128 entries, a value has more than 1 MiB, or the
+    /// transaction reads more than 1 MiB.
+    pub async fn transact(&self, transaction: Transaction) -> Result<WriteResponse<TransactionResponse>, Error> {
+        let WriteResponse { result: (succeeded, results), revision } = self.send_plain_txn(transaction).await?;
+        Ok(WriteResponse { result: TransactionResponse { succeeded, results }, revision })
     }
 }

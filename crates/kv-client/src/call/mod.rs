@@ -178,14 +178,9 @@ impl Call {
         }
         drop(routing);
 
-        let failed_with = |kind| response.body.as_ref().is_err_and(|error| error.kind == kind);
-        let is_invalid = failed_with(RequestErrorKind::Invalid);
-        let is_timeout = failed_with(RequestErrorKind::Timeout);
+        let is_timeout = response.body.as_ref().is_err_and(|error| error.kind == RequestErrorKind::Timeout);
 
         let mut next = self.attempts.classify_response(response.body);
-        if is_invalid && self.request.fall_back(client) {
-            return self.attempt(client, now);
-        }
 
         // The leader is still waiting for a member, and no other server could take the request.
         if is_timeout

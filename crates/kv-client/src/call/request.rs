@@ -8,7 +8,6 @@ use kv_store::auth::{AuthRequest, Change};
 use kv_store::ops::{self, OpRequest};
 use kv_store::protocol::{AnnexListing, Intent, LogRequest, disguise};
 use kv_store::{Command, MAX_ENVELOPE_BYTES, Query, ReadOptions, Revision};
-use postcard::ser_flavors::Size;
 
 use crate::call::handshake::later;
 use crate::call::session::{MAX_SESSIONS, SequenceTicket};
@@ -126,8 +125,8 @@ impl CallRequest {
     pub(crate) fn write_bytes(&self) -> usize {
         let Self::Write(write) = self else { return 0 };
         let size_bytes = match &write.content {
-            WriteForm::Command(command) => postcard::serialize_with_flavor(command, Size::default()),
-            WriteForm::Op(write) => postcard::serialize_with_flavor(write, Size::default()),
+            WriteForm::Command(command) => postcard::serialized_size(command),
+            WriteForm::Op(write) => postcard::serialized_size(write),
         };
         size_bytes.unwrap_or(0)
     }
@@ -242,24 +241,6 @@ impl CallRequest {
                 (body, ReadOptions::with_details().to_payload())
             }
         })
-    }
-
-    /// Turns it into the form that older servers and clusters below feature level 4 take. Returns whether it has one. A write
-    /// keeps its sequence number, so it is applied once whichever form reaches the log.
-    pub(crate) fn fall_back(&mut self, client: &ClientState) -> bool {
-        if let Self::ReadOp(read, _) = self
-            && let ops::Read::Outlined(op, _) = read
-        {
-            *read = ops::Read::Op(op.without_past());
-            return true;
-        }
-
-        let Self::Write(SessionWrite { content: WriteForm::Op(write), sealed }) = self else { return false };
-        let ops::Write::Outlined(op, _) = write else { return false };
-
-        *write = ops::Write::Op(op.without_past());
-        sealed.iter_mut().for_each(|(ticket, envelope)| *envelope = write.seal(ticket.header(), &client.principal));
-        true
     }
 
     /// Lets the next attempt of a write make a new envelope. Returns the sequence that the store has refused.

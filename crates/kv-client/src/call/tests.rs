@@ -1,9 +1,7 @@
 //! Calls driven by hand: which action follows which report.
 
 use kv_store::api::{MemberChange, RequestError, RequestErrorKind};
-use kv_store::ops::{Op, Write};
-use kv_store::protocol::PinId;
-use kv_store::{Command, Effect, Keys, Outcome, Refusal, Revision};
+use kv_store::{Command, Effect, Outcome, Refusal, Revision};
 
 use super::*;
 use crate::config::ClientConfig;
@@ -107,30 +105,6 @@ fn transfer_to_any_follower_is_not_repeated_while_in_doubt() {
     };
     assert!(fails(ended_by(true)).maybe_applied());
     assert!(matches!(ended_by(false), Action::Wait { .. }));
-}
-
-/// An earlier attempt may be in the log already, through a server that knows the newer form.
-#[test]
-fn an_outlined_write_falls_back_under_the_same_sequence() {
-    let op = Op::Delete(Keys::Prefix("queue/".into()));
-    let now = Instant::now();
-    let first_attempt = |client: &ClientState, write| {
-        let mut call = Call::new(CallRequest::write_op(write), now + TIMEOUT);
-        call.attempt(client, now);
-        let payload = sends(call.handle_connected(client, &Greeting::default(), now));
-        (call, payload)
-    };
-    let (_, older_form) = first_attempt(&client(), Write::Op(op.clone()));
-
-    let client = client();
-    let (mut call, newer_form) = first_attempt(&client, Write::Outlined(op, PinId(1)));
-    assert_ne!(newer_form, older_form);
-    let invalid = RequestError { kind: RequestErrorKind::Invalid, message: "..".into(), maybe_applied: false };
-    let action = call.handle_response(&client, response(Err(invalid.clone())), Bytes::new(), now);
-    assert!(matches!(action, Action::Connect { .. }), "{action:?}");
-    assert_eq!(sends(call.handle_connected(&client, &Greeting::default(), now)), older_form);
-    // There is no third form.
-    fails(call.handle_response(&client, response(Err(invalid)), Bytes::new(), now));
 }
 
 #[test]

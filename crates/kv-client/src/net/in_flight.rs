@@ -217,13 +217,13 @@ impl InFlight {
 
     /// Delivers a frame, and returns whether somebody waited for it. `Err` says why the server cannot be understood.
     pub(crate) fn deliver(&self, frame: &Frame) -> Result<bool, String> {
-        let unreadable = |error| format!("the server's response cannot be read: {error}");
+        let unreadable = "the server's response cannot be read; upgrade this client";
         match frame.kind {
             FrameKind::Response => {
-                let response = Response::decode(&frame.header, &frame.payload).map_err(unreadable)?;
+                let response = Response::decode(&frame.header, &frame.payload).map_err(|_| unreadable)?;
                 Ok(self.deliver_response(response, frame.payload.clone()))
             }
-            FrameKind::Push => self.deliver_push(frame).map_err(unreadable),
+            FrameKind::Push => self.deliver_push(frame).map_err(|_| unreadable.to_owned()),
             FrameKind::Hello
             | FrameKind::Welcome
             | FrameKind::Refused
@@ -240,7 +240,7 @@ impl InFlight {
         let mut state = self.lock();
         let Entry::Occupied(entry) = state.waiters.entry(response.id) else { return response.id == PROBE_ID };
 
-        // In the general form a response starts a watch, whereas in the first release's form it only ever ends one.
+        // The first response to a watch starts it, and a second one ends it.
         if let Waiter::Watch(sender) = entry.get()
             && let Some(revision) = response.body.as_ref().ok().and_then(disguise::acknowledged_at)
         {
@@ -262,7 +262,7 @@ impl InFlight {
     }
 
     /// Ends a watch that is too slow. Drops what comes for a watch that has ended.
-    fn deliver_push(&self, frame: &Frame) -> Result<bool, postcard::Error> {
+    fn deliver_push(&self, frame: &Frame) -> Result<bool, raft_net::UnreadableFields> {
         let push: Push = frame.fields()?;
         if !self.lock().waiters.contains_key(&push.id) {
             return Ok(false);

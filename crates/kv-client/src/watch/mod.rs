@@ -2,9 +2,8 @@
 //!
 //! | module | responsible for |
 //! |---|---|
-//! | `keys_watch` | the public request and watch |
+//! | `request`, `keys_watch` | the public request and watch |
 //! | `resume` | starting a watch at any node, and resuming it at another |
-//! | `transport` | the two wire forms of a watch, over which that one loop runs |
 //! | `cursor` | the position from which a watch resumes |
 //! | `failure` | which failures end a watch, and which another node may not have |
 //! | `stream` | many watches with one reader and no resuming, for proxies such as the etcd gateway |
@@ -12,6 +11,6 @@
 pub(crate) mod cursor;
 mod failure;
 pub(crate) mod keys_watch;
-pub(crate) mod resume;
+pub(crate) mod request;
+mod resume;
 pub(crate) mod stream;
-pub(crate) mod transport;

@@ -13,12 +13,14 @@ use std::time::Duration;
 use bytes::Bytes;
 use kv_store::Revision;
 use kv_store::api::{RequestBody, RequestError, RequestErrorKind};
+use kv_store::ops::{KeyChange, OpRequest, WatchPush};
+use kv_store::protocol::disguise;
 use raft_net::Backoff;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::cursor::Cursor;
 use super::failure::{StartFailure, is_final, watch_error};
-use super::transport::{Pushed, Transport};
+use super::request::{KeysNotice, KeysWatchRequest};
 use crate::client::{Client, unexpected};
 use crate::error::Error;
 use crate::net::connection::Subscription;
@@ -31,33 +33,26 @@ const BACKOFF: Backoff = Backoff::new(Duration::from_millis(20), Duration::from_
 
 /// A watch that outlives the node that serves it. Dropping it cancels it.
 #[derive(Debug)]
-pub(crate) struct ResumingWatch<T: Transport> {
+pub(crate) struct ResumingWatch {
     client: Client,
-    transport: T,
+    request: KeysWatchRequest,
     began_at: Revision,
     cursor: Cursor,
     /// `None` if the watch must resume before it can receive more.
     subscription: Option<Subscription>,
     /// Events that have arrived and were not delivered yet.
-    ready: VecDeque<T::Event>,
+    ready: VecDeque<KeyChange>,
     /// The bytes that the latest subscription has received since a revision was last completed.
     unfinished_bytes: usize,
 }
 
-/// What [`ResumingWatch::next`] returns.
-pub(crate) enum Delivery<E> {
-    Event(E),
-    /// Every change up to this revision has been delivered.
-    Progress(Revision),
-}
-
-impl<T: Transport> ResumingWatch<T> {
-    /// Starts a watch at the revision `from`, or else after every acknowledged write.
-    pub(crate) async fn start(client: &Client, transport: T, from: Option<Revision>) -> Result<Self, Error> {
-        let (subscription, began_at) = start_at_any_node(client, transport.request(from), 0).await?;
+impl ResumingWatch {
+    pub(crate) async fn start(client: &Client, request: KeysWatchRequest) -> Result<Self, Error> {
+        let from = request.from;
+        let (subscription, began_at) = start_at_any_node(client, message_of(&request, from), 0).await?;
         let cursor = Cursor::new(from.unwrap_or_else(|| began_at.next()));
         let (client, subscription) = (client.clone(), Some(subscription));
-        Ok(Self { client, transport, began_at, cursor, subscription, ready: VecDeque::new(), unfinished_bytes: 0 })
+        Ok(Self { client, request, began_at, cursor, subscription, ready: VecDeque::new(), unfinished_bytes: 0 })
     }
 
     /// Returns the store's revision when the watch started.
@@ -71,20 +66,20 @@ impl<T: Transport> ResumingWatch<T> {
     }
 
     /// Waits for the next event or progress notification. Dropping the future loses nothing.
-    pub(crate) async fn next(&mut self) -> Result<Delivery<T::Event>, Error> {
+    pub(crate) async fn next(&mut self) -> Result<KeysNotice, Error> {
         loop {
             while let Some(event) = self.ready.pop_front() {
-                let (revision, is_last) = T::position(&event);
+                let (revision, is_last) = (event.revision, event.last);
                 if self.cursor.pass(revision, is_last) {
                     if is_last {
                         self.unfinished_bytes = 0;
                         self.subscription.iter().for_each(|subscription| subscription.set_extra_room(0));
                     }
-                    return Ok(Delivery::Event(event));
+                    return Ok(KeysNotice::Change(Box::new(event)));
                 }
             }
             let Some(subscription) = &mut self.subscription else {
-                let request = self.transport.request(Some(self.cursor.revision()));
+                let request = message_of(&self.request, Some(self.cursor.revision()));
                 self.subscription = Some(start_at_any_node(&self.client, request, 2 * self.unfinished_bytes).await?.0);
                 self.unfinished_bytes = 0;
                 self.cursor.resume();
@@ -93,7 +88,7 @@ impl<T: Transport> ResumingWatch<T> {
             match subscription.next().await {
                 Some(WatchMessage::Events(payload)) => self.handle_push(&payload)?,
                 Some(WatchMessage::Progress(revision)) if self.cursor.advance_to(revision) => {
-                    return Ok(Delivery::Progress(revision));
+                    return Ok(KeysNotice::Progress(revision));
                 }
                 Some(WatchMessage::Progress(_) | WatchMessage::Started(_)) => {}
                 Some(WatchMessage::Ended(reason)) => self.handle_end(reason)?,
@@ -104,10 +99,10 @@ impl<T: Transport> ResumingWatch<T> {
 
     fn handle_push(&mut self, payload: &[u8]) -> Result<(), Error> {
         self.unfinished_bytes += payload.len();
-        match T::decode(payload) {
-            Some(Pushed::Events(events)) => self.ready.extend(events),
-            Some(Pushed::Ended(reason)) => self.handle_end(reason)?,
-            None => {
+        match postcard::from_bytes(payload) {
+            Ok(WatchPush::Changes(events)) => self.ready.extend(events),
+            Ok(WatchPush::Ended(reason)) => self.handle_end(reason)?,
+            Ok(_) | Err(_) => {
                 // Delivering the frames behind this one would leave a gap.
                 self.subscription = None;
                 return Err(unexpected(&"unreadable events"));
@@ -125,6 +120,11 @@ impl<T: Transport> ResumingWatch<T> {
         tracing::debug!(%reason, "the server cancelled a watch; resuming it");
         Ok(())
     }
+}
+
+/// The message that starts a watch at the revision `from`, or else after every acknowledged write.
+fn message_of(request: &KeysWatchRequest, from: Option<Revision>) -> (RequestBody, Bytes) {
+    disguise::op_request(&OpRequest::Watch { keys: request.keys.clone(), from, previous: request.previous })
 }
 
 /// Tries the endpoints in turn until one starts the watch, or the client's timeout elapses. Returns the store's revision too.

@@ -20,8 +20,7 @@ use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 use super::failure::{StartFailure, watch_error};
-use super::keys_watch::KeysWatchRequest;
-use super::transport::{General, Transport};
+use super::request::KeysWatchRequest;
 use crate::client::{Client, unexpected};
 use crate::error::{Error, ErrorKind};
 use crate::net::connection::Connection;
@@ -146,7 +145,7 @@ impl WatchStream {
     /// thousands of requests go unanswered is closed.
     pub fn start(&mut self, request: KeysWatchRequest) -> WatchId {
         let KeysWatchRequest { keys, from, previous } = request;
-        WatchId(self.post(General { keys, previous }.request(from), Expected::Watch))
+        WatchId(self.post(disguise::op_request(&OpRequest::Watch { keys, from, previous }), Expected::Watch))
     }
 
     /// The same for a gateway: the changes of a revision come in the order in which they were written, and those of a large one

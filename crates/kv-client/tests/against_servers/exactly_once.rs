@@ -33,7 +33,7 @@ async fn retry_after_silence_applies_once() {
         timeout: Duration::from_secs(4),
         ..kv_client::ClientConfig::new([first.address.as_str(), second.address.as_str()])
     };
-    let client = kv_client::Client::connect(config).unwrap();
+    let client = kv_client::ClientBuilder::from(config).build().unwrap();
     assert_eq!(client.increment("n", 1).await.unwrap().result, 1);
     assert_eq!(cluster.value("n").as_deref(), Some("1"));
     assert_eq!((first.requests(), second.requests()), (1, 1));

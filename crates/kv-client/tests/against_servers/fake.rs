@@ -13,7 +13,7 @@ use kv_store::api::{
     Leadership, MemberAddress, MemberChange, Members, NodeAddress, NodeStatus, Push, PushBody, Request, RequestBody,
     RequestError, RequestErrorKind, Response, ResponseBody,
 };
-use kv_store::ops::{OPS_LEVEL, OpEnvelope, OpRequest, Read, WatchPush, Write};
+use kv_store::ops::{OpRequest, WatchPush};
 use kv_store::{Effect, KvStore, Outcome, Revision, Stamp};
 use raft_net::{AcceptLimits, Frame, FrameCodec, FrameKind, HandshakeRefusal, Hello, Welcome};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -98,7 +98,7 @@ impl Cluster {
     /// A cluster that executes operations of the general form. That of [`Cluster::new`] is at feature level 0.
     pub(crate) fn with_operations(id: u128) -> Self {
         let cluster = Self::new(id);
-        cluster.state().store.raise_feature_level(OPS_LEVEL);
+        cluster.state().store.raise_feature_level(kv_store::FEATURE_LEVEL);
         cluster
     }
 
@@ -295,13 +295,8 @@ async fn serve(stream: TcpStream, shared: Arc<Shared>) {
                 }
             }
             Reaction::Answer if let Some(frames) = shared.start_watch(request.id, &frame.payload) => {
-                frames.into_iter().for_each(|frame| codec.encode(frame, &mut out).unwrap());
-            }
-            // A watch of the first release starts, and receives nothing.
-            Reaction::Answer if matches!(request.body, RequestBody::Watch { .. }) => {
-                let push = Push { id: request.id, body: PushBody::Watching { revision: Revision(0) } };
                 shared.requests.lock().unwrap().push(request.body);
-                codec.encode(Frame::new(FrameKind::Push, &push, Bytes::new()), &mut out).unwrap();
+                frames.into_iter().for_each(|frame| codec.encode(frame, &mut out).unwrap());
             }
             Reaction::Answer => {
                 codec.encode(shared.respond(request, &frame.payload), &mut out).unwrap();
@@ -329,7 +324,7 @@ fn frame_of(response: &Response) -> Frame {
 }
 
 fn push_of(id: u64, push: &WatchPush) -> Frame {
-    Frame::new(FrameKind::Push, &Push { id, body: PushBody::Events }, postcard::to_allocvec(push).unwrap().into())
+    Frame::new(FrameKind::Push, &Push { id, body: PushBody::Events }, postcard::to_vec(push).unwrap().into())
 }
 
 /// The response to a read or a watch of the general form.
@@ -382,7 +377,6 @@ impl Shared {
         let mut state = self.cluster.state();
         let mut results = Bytes::new();
         let body = match request.body {
-            RequestBody::Write if is_of_level_4(payload) => return refusal(request.id, "unknown request".to_owned()),
             RequestBody::Write if let Some(Ok(OpRequest::Read(read, _))) = OpRequest::from_payload(payload) => {
                 results = state.store.read(&read, Stamp(state.stamp_ns)).0.unwrap();
                 unchanged(state.store.revision())
@@ -442,13 +436,4 @@ impl Shared {
 fn refusal(id: u64, message: String) -> Frame {
     let error = RequestError { kind: RequestErrorKind::Invalid, message, maybe_applied: false };
     frame_of(&Response { id, leader: None, body: Err(error) })
-}
-
-/// These servers are like those of release 0.1.1, so the client must fall back.
-fn is_of_level_4(payload: &Bytes) -> bool {
-    matches!(OpEnvelope::decode(payload), Some(Ok(OpEnvelope { write: Write::Outlined(..), .. })))
-        || matches!(
-            OpRequest::from_payload(payload),
-            Some(Ok(OpRequest::Read(Read::Outlined(..) | Read::List { .. }, _)))
-        )
 }

@@ -1,4 +1,4 @@
-//! Values that are too large for a command of the first release are written by the same calls as any other.
+//! Values that are too large for a plain command are written by the same calls as any other.
 
 use std::time::Duration;
 

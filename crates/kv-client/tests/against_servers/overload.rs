@@ -178,7 +178,9 @@ async fn a_lock_whose_future_is_dropped_leaves_the_queue() {
     let ttl = Duration::from_secs(3_600);
     let holder = client.lock("jobs", "first", ttl).await.unwrap();
 
-    let is_waiting = || server.bodies().iter().any(|body| matches!(body, RequestBody::Watch { .. }));
+    // The grant, the claim, the listing and the watch.
+    let requests = server.requests() + 4;
+    let is_waiting = || server.requests() >= requests;
     tokio::select! {
         _ = client.lock("jobs", "second", ttl) => panic!("the lock is held"),
         () = until(is_waiting) => {}

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use kv_client::{Client, ClientConfig, Consistency, ErrorKind, MemberChange};
+use kv_client::{ClientConfig, Consistency, ErrorKind, MemberChange};
 use kv_store::api::RequestErrorKind;
 
 use crate::fake::{Cluster, Reaction, bounded, hasty, mute, nobody, patient, stranger};
@@ -25,7 +25,7 @@ async fn silent_dead_or_foreign_endpoints_are_skipped() {
     let (dead, strange) = (nobody().await, stranger(b"HTTP/1.1 400 Bad Request\r\n\r\n").await);
     let addresses = [mute.as_str(), dead.as_str(), strange.as_str(), server.address.as_str()];
     let config = ClientConfig { timeout: Duration::from_secs(4), ..ClientConfig::new(addresses) };
-    let client = Client::connect(config).unwrap();
+    let client = kv_client::ClientBuilder::from(config).build().unwrap();
     client.set("k", "v").await.unwrap();
     // From then on it knows whom to ask.
     let connected = server.handshakes();

@@ -34,7 +34,7 @@ async fn transaction_takes_the_general_form_only_if_it_must() {
     let client = patient([server.address.as_str()]);
     let then = |op| Txn::default().then([op]);
     let deletes = |count| Txn::default().then(vec![Op::delete("k"); count]);
-    for (what, txn, is_v1) in [
+    for (what, txn, is_plain) in [
         ("the longest list", deletes(MAX_TRANSACTION_OPERATIONS), true),
         ("a longer list", deletes(MAX_TRANSACTION_OPERATIONS + 1), false),
         ("the largest value", then(Op::set("k", vec![0; MAX_VALUE_BYTES])), true),
@@ -52,7 +52,7 @@ async fn transaction_takes_the_general_form_only_if_it_must() {
     ] {
         assert!(client.txn(txn).await.unwrap().succeeded, "{what}");
         let sent = cluster.state().envelopes.pop().unwrap();
-        assert_eq!(Envelope::decode(&sent).is_ok(), is_v1, "{what}");
+        assert_eq!(Envelope::decode(&sent).is_ok(), is_plain, "{what}");
     }
 }
 

@@ -1,13 +1,12 @@
 //! How watches share connections, and when they resume.
 
-use kv_client::{Client, ErrorKind, KeysNotice, KeysWatch, KeysWatchRequest, Revision, Watch, WatchRequest};
-use kv_store::api::{RequestBody, RequestErrorKind, WatchTarget};
+use kv_client::{Client, ErrorKind, KeysNotice, KeysWatch, KeysWatchRequest, Revision};
+use kv_store::api::{RequestBody, RequestErrorKind};
 
 use crate::fake::{Cluster, Reaction, bounded, patient};
 
-async fn watch(client: &Client, key: usize) -> Watch {
-    let target = WatchTarget::Key(key.to_string().into());
-    client.watch(WatchRequest { target, from: None, previous: false }).await.unwrap()
+async fn watch(client: &Client, key: usize) -> KeysWatch {
+    client.watch_keys(KeysWatchRequest::key(key.to_string())).await.unwrap()
 }
 
 #[tokio::test]

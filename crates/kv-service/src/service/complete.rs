@@ -115,13 +115,6 @@ impl ClientService {
             return Err(behind(seen, context.store()));
         }
 
-        // Its client gives up at `Overloaded`, but tries again after a timeout. The queue may only be a burst.
-        let may_be_earlier_client =
-            failure == Failure::Overloaded && !self.users.callers.is_relayed(request.id.connection);
-        if may_be_earlier_client && request.has_another_attempt(context.now, context.node.cluster_time()) {
-            return Err(RequestError { kind: RequestErrorKind::Timeout, ..request_error(failure) });
-        }
-
         let mut error = request_error(failure);
         error.message = cause(failure, context.node).unwrap_or(error.message);
 

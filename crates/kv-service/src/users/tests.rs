@@ -1,8 +1,4 @@
 //! Users on a server without sockets and with a manual clock.
-#![cfg_attr(
-    clippy,
-    allow(deprecated, reason = "this driver is written as for an earlier release, which tests those methods")
-)]
 
 use std::cell::Cell;
 use std::collections::VecDeque;
@@ -18,6 +14,7 @@ use kv_store::ops::OpRequest;
 use kv_store::{ClientId, Command, Principal, Query, Revision, Stamp};
 use raft_core::{ClusterId, Configuration, Member, NodeId};
 use raft_net::{Frame, FrameKind};
+use raft_node::driver::{ClientEvent, Completion, DataDir, Event, LogPlace, Next, Settings};
 use raft_node::{Caller, ConnectionId, DiskQueue, NodeConfig, Randomness, RecoveredServer, Server, StateMachine};
 use raft_storage::{Formation, MemDisk, Options, Storage};
 
@@ -72,16 +69,29 @@ fn formed(voters: u64) -> MemDisk {
 
 impl Lone {
     fn start(disk: MemDisk, machine: KvMachine, initial_root: Option<PasswordHash>) -> Self {
+        Self::start_with(disk, machine, initial_root, false)
+    }
+
+    fn start_with(
+        disk: MemDisk,
+        machine: KvMachine,
+        initial_root: Option<PasswordHash>,
+        accepts_plaintext: bool,
+    ) -> Self {
         let id = NodeId::new(1).unwrap();
         let service = ClientService::new(ServiceLimits::default()).with_users(initial_root, None);
         let mut service = service.with_wall_clock(|| WALL.get());
         let (jobs, config) = (service.password_jobs(), NodeConfig::new(id, "", "a:1".to_owned()));
         let randomness = Randomness { seed: 1, ids: Options::new(id).random };
+
+        let directory = DataDir::open(&config, &disk, Options::new(id).random, machine, LogPlace::Memory).unwrap();
+        let settings = Settings { accepts_plaintext, ..Settings::of(config) };
         let RecoveredServer { storage, mut server, .. } =
-            Server::recover(&config, disk.clone(), randomness, machine, service).unwrap();
+            Server::start(settings, directory, service, randomness, Instant(0)).unwrap();
+
         let mut owner = Caller::default();
         owner.user = Some("root".to_owned());
-        server.handle_connected(ADMIN, owner);
+        server.step(Instant(0), Event::Client(ADMIN, ClientEvent::Connected(owner)));
         Self { server, storage, disk, jobs, hashes: 0, now: Instant(0), last_id: 0, frames: VecDeque::new() }
     }
 
@@ -107,7 +117,7 @@ impl Lone {
 
     fn connect(&mut self, caller: Caller) -> ConnectionId {
         self.last_id += 1;
-        self.server.handle_connected(ConnectionId(self.last_id), caller);
+        self.server.step(self.now, Event::Client(ConnectionId(self.last_id), ClientEvent::Connected(caller)));
         ConnectionId(self.last_id)
     }
 
@@ -120,12 +130,20 @@ impl Lone {
     fn step(&mut self, time: Duration) {
         self.now = self.now.after(time);
         WALL.set(WALL.get() + time);
-        self.server.tick(self.now, &mut || 1);
-        let actions = self.server.flush(self.now);
-        self.frames.extend(actions.replies.frames.into_iter().map(|(_, frame)| frame));
-        for done in DiskQueue::new(&self.storage).run_jobs(&mut self.storage, actions.jobs).unwrap() {
-            self.server.handle_disk(self.now, done);
+        self.server.step(self.now, Event::Tick);
+
+        loop {
+            let work = self.server.drain(self.now);
+            if !matches!(work.next, Next::Drain) {
+                break;
+            }
+
+            self.frames.extend(work.replies.frames.into_iter().map(|(_, frame)| frame));
+            for done in DiskQueue::new(&self.storage).run(&mut self.storage, work.disk_jobs).unwrap() {
+                self.server.step(self.now, Completion::Disk { done, took: None }.into());
+            }
         }
+
         if let Ok(job) = self.jobs.try_recv() {
             self.hashes += 1;
             self.server.with_service(|service, _| service.handle_derived(job.run_with(cheap())));
@@ -139,7 +157,8 @@ impl Lone {
     fn send(&mut self, connection: ConnectionId, body: RequestBody, payload: Bytes) {
         self.last_id += 1;
         let request = Request { id: self.last_id, timeout_ms: 5_000, body };
-        self.server.handle_frame(self.now, connection, Frame::new(FrameKind::Request, &request, payload));
+        let frame = Frame::new(FrameKind::Request, &request, payload);
+        self.server.step(self.now, Event::Client(connection, ClientEvent::Frame(frame)));
     }
 
     /// The next response or push.
@@ -415,8 +434,8 @@ fn a_token_costs_no_hash_and_expires_in_an_idle_cluster() {
 fn users_are_not_enabled_below_their_level_or_with_plaintext_peers() {
     for (held_at, accepts_plaintext) in [(Some(AUTH_LEVEL - 1), false), (None, true)] {
         for (initial_root, kind) in [(None, NotReady), (Some(cheap()), NoLeader)] {
-            let mut lone = Lone::start(formed(1), KvMachine::new().held_at(held_at), initial_root);
-            lone.server.set_accepts_plaintext(accepts_plaintext);
+            let mut lone =
+                Lone::start_with(formed(1), KvMachine::new().held_at(held_at), initial_root, accepts_plaintext);
             lone.wait(12);
             let anonymous = lone.connect(Caller::default());
             assert_eq!(lone.change(anonymous, Change::Enable { password: None }), Err(kind));

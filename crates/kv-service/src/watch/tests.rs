@@ -75,7 +75,7 @@ impl Stage {
 }
 
 fn all() -> Filter {
-    Filter { keys: Keys::Prefix(Bytes::new()), previous: false, format: WatchFormat::V1 }
+    Filter { keys: Keys::Prefix(Bytes::new()), previous: false, format: WatchFormat::Plain }
 }
 
 const fn id(connection: u64) -> RequestId {

@@ -17,7 +17,7 @@ pub use crate::model::{
     AUTH_LEVEL, Change, ChangeError, Denial, Directory, Identity, Keys, MAX_AUTH_BYTES, MAX_PASSWORD_BYTES, MAX_ROLES,
     MAX_ROLES_PER_USER, MAX_USERS, Password, PasswordError, PasswordHash, Permission, ROOT, Right, RoleInfo, UserInfo,
 };
-pub use crate::protocol::{Action, Attributed, AuthRequest, AuthResponse, AuthStatus, Token};
+pub use crate::protocol::{AuthRequest, AuthResponse, AuthStatus, Token};
 use crate::store::Leases;
 
 /// The users and roles of a store.

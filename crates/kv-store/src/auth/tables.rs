@@ -119,7 +119,7 @@ impl Tables {
     }
 
     pub(super) fn encode(&self) -> Vec<u8> {
-        postcard::to_allocvec(self).expect("only memory is written to")
+        postcard::to_vec(self).expect("only memory is written to")
     }
 
     pub(super) fn directory(&self) -> Directory {

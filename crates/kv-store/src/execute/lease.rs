@@ -72,21 +72,3 @@ pub(super) fn due_leases(store: &Store, now: Stamp) -> Vec<LeaseId> {
     };
     store.leases().ended(now).take_while(has_room).collect()
 }
-
-/// Expires leases below feature level 4: they share a revision, and a large one takes several.
-pub(super) fn expire_batch(store: &mut Store, now: Stamp) {
-    let mut keys = Vec::new();
-    let mut ended = Vec::new();
-    for id in store.leases().ended(now) {
-        let Some(lease) = store.leases().get(id) else { continue };
-        let room = EXPIRED_KEYS_PER_COMMAND - keys.len();
-        keys.extend(lease.keys.iter().take(room).cloned());
-        if lease.keys.len() > room || ended.len() == EXPIRED_KEYS_PER_COMMAND {
-            break;
-        }
-        ended.push(id);
-    }
-    keys.sort_unstable();
-    remove_batch(store, &keys, LeaseEnd::Expired);
-    ended.into_iter().for_each(|id| store.leases_mut().remove(id));
-}

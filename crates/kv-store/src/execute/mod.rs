@@ -12,6 +12,7 @@
 //! | `rules` | the quota, the limits of leases, and the arithmetic |
 //! | `import` | how keys and leases of another store are taken over |
 //! | `maintenance` | compaction, expiry and setting the quota |
+//! | `old_levels` | where writes stop below feature level 4, for the logs that hold such entries |
 //! | `cost` | how many keys a write will visit, estimated before it is applied |
 
 mod compare;
@@ -22,6 +23,7 @@ mod import;
 mod lease;
 mod list;
 mod maintenance;
+pub(crate) mod old_levels;
 mod operations;
 mod page;
 mod read;

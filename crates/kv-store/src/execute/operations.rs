@@ -1,10 +1,9 @@
 //! What each operation does. Operations run on a draft: each sees the effects of those before it, a refused one changes nothing,
 //! and a key that is written twice is one change with the last value.
 
-use bytes::Bytes;
-
 use super::compare;
 use super::draft::Draft;
+use super::old_levels;
 use super::page::{Budget, stored};
 use super::rules::{check_lease_count, check_revision, incremented, ttl_ns};
 use crate::model::EVENT_ORDER_LEVEL;
@@ -33,7 +32,7 @@ pub(crate) struct Rules {
 pub(crate) enum Origin {
     /// A write of the model.
     Model,
-    /// A command of the first release.
+    /// A plain command.
     Command,
 }
 
@@ -42,7 +41,7 @@ impl Rules {
     pub(crate) const fn of(origin: Origin, level: u32) -> Self {
         let budget = match origin {
             Origin::Model => Budget::OF_OP,
-            Origin::Command => Budget::OF_V1_TRANSACTION,
+            Origin::Command => Budget::OF_PLAIN_TRANSACTION,
         };
         let order_kept_by = match (origin, level) {
             (Origin::Model, EVENT_ORDER_LEVEL..) => Some(KeptBy::Snapshots),
@@ -50,7 +49,7 @@ impl Rules {
             (Origin::Model | Origin::Command, _) => None,
         };
 
-        Self { origin, is_whole: level >= ANY_SIZE_LEVEL, defers_reads: false, order_kept_by, budget }
+        Self { origin, is_whole: !old_levels::apply_at(level), defers_reads: false, order_kept_by, budget }
     }
 }
 
@@ -97,7 +96,7 @@ impl Evaluation {
             Op::GetAt(get, revision) => OpResult::Got(self.get_at(store, &get, revision)),
             Op::Put(put) => self.put(store, put, now).map(|()| OpResult::Put)?,
             Op::Delete(keys) if self.rules.is_whole => self.delete(store, &keys, slice),
-            Op::Delete(keys) => self.delete_within_budget(store, &keys),
+            Op::Delete(keys) => old_levels::delete(store, &mut self.draft, place, &keys, &mut self.rules.budget),
             Op::Increment { key, by } => {
                 let old = self.draft.key_value(store, &key);
                 let value = incremented(old.as_ref().map(|old| &*old.value), by)?;
@@ -177,22 +176,5 @@ impl Evaluation {
 
         self.draft.delete(self.results.len(), keys);
         OpResult::Deleted { keys: count as u64, more: false }
-    }
-
-    /// A deletion below feature level 4. Logs hold those, so where it stops is frozen.
-    fn delete_within_budget(&mut self, store: &Store, keys: &Keys) -> OpResult {
-        let (mut deleted, mut more, budget) = (Vec::new(), false, &mut self.rules.budget);
-        let is_single = matches!(keys, Keys::Key(_));
-
-        for (key, found, cost) in self.draft.visit(store, keys) {
-            more = !is_single && (!budget.visit(cost) || (found.is_some() && !budget.take(1, 0)));
-            if more {
-                break;
-            }
-            deleted.extend(found.map(|_| Keys::Key(Bytes::copy_from_slice(key))));
-        }
-
-        deleted.iter().for_each(|key| self.draft.delete(self.results.len(), key));
-        OpResult::Deleted { keys: deleted.len() as u64, more }
     }
 }

@@ -60,8 +60,8 @@ impl Budget {
         takes_any_size: true,
     };
 
-    /// That of a transaction of the first release.
-    pub(super) const OF_V1_TRANSACTION: Self =
+    /// That of a plain transaction.
+    pub(super) const OF_PLAIN_TRANSACTION: Self =
         Self { bytes: MAX_ANSWER_BYTES, max_visited: usize::MAX, takes_any_size: false, ..Self::OF_OP };
 
     /// That of a response to listings.

@@ -1,13 +1,12 @@
 //! What a write does.
 
 use super::import::import;
-use super::lease::{Endings, remove_batch};
+use super::lease::Endings;
+use super::old_levels;
 use super::operations::{Origin, Rules};
 use super::rules::{check_lease_count, check_revision, ttl_ns};
 use super::task::{Begun, Task, Written};
-use crate::model::{
-    ANY_SIZE_LEVEL, LeaseEnd, LeaseId, MAX_KEYS_PER_COMMAND, MAX_OP_TTL_MS, Refusal, Revision, Stamp, Write,
-};
+use crate::model::{LeaseEnd, LeaseId, MAX_OP_TTL_MS, Refusal, Revision, Stamp, Write};
 use crate::store::Store;
 
 /// Begins a write at cluster time `now` and this feature level, or refuses it and changes no key.
@@ -29,20 +28,13 @@ pub(crate) fn write(store: &mut Store, write: Write, now: Stamp, level: u32) -> 
 
 /// Begins to delete the keys of a lease, and then the lease.
 pub(crate) fn revoke_lease(store: &mut Store, id: LeaseId, level: u32) -> Result<Begun<Written>, Refusal> {
-    let lease = store.leases().get(id).ok_or(Refusal::NoSuchLease { id })?;
-    if level >= ANY_SIZE_LEVEL {
-        return Ok(Begun::Task(Task::end(Endings::new(vec![id], LeaseEnd::Revoked))));
+    store.leases().get(id).ok_or(Refusal::NoSuchLease { id })?;
+    if old_levels::apply_at(level) {
+        let (keys, more) = old_levels::revoke_lease(store, id);
+        return Ok(Begun::Done(Written::Ended { keys, more }));
     }
 
-    let keys: Vec<_> = lease.keys.iter().take(MAX_KEYS_PER_COMMAND).cloned().collect();
-    let more = lease.keys.len() > keys.len();
-
-    remove_batch(store, &keys, LeaseEnd::Revoked);
-    if !more {
-        store.leases_mut().remove(id);
-    }
-
-    Ok(Begun::Done(Written::Ended { keys: keys.len() as u64, more }))
+    Ok(Begun::Task(Task::end(Endings::new(vec![id], LeaseEnd::Revoked))))
 }
 
 fn grant(store: &mut Store, id: Option<LeaseId>, ttl_ms: u64, now: Stamp) -> Result<Written, Refusal> {
@@ -69,10 +61,10 @@ fn compact(store: &mut Store, revision: Revision, level: u32) -> Result<Begun<Wr
     }
     check_revision(store, revision.max(oldest))?;
 
-    if level >= ANY_SIZE_LEVEL {
-        return Ok(Begun::Task(Task::compact(store, revision)));
+    if old_levels::apply_at(level) {
+        let (revisions, more) = old_levels::compact(store, revision);
+        return Ok(Begun::Done(Written::Compacted { revisions, more }));
     }
 
-    store.compact(revision, u64::MAX);
-    Ok(Begun::Done(Written::Compacted { revisions: store.oldest().0 - oldest.0, more: store.oldest() < revision }))
+    Ok(Begun::Task(Task::compact(store, revision)))
 }

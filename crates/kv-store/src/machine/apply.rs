@@ -6,10 +6,10 @@ use bytes::Bytes;
 
 use super::KvStore;
 use crate::execute::{self, Begun, Task};
-use crate::model::{ANY_SIZE_LEVEL, Change, Identity, PasswordHash, Refusal, Right, SWEPT_KEYS_PER_COMMAND, Stamp};
+use crate::model::{Change, Identity, PasswordHash, Refusal, Right, SWEPT_KEYS_PER_COMMAND, Stamp};
+use crate::plain::{self, Command, Effect, Outcome};
 use crate::protocol::{AnyEnvelope, AnyWrite, LogEntry, Reply, SessionHeader, only_key};
 use crate::session::{Sender, SessionCheck};
-use crate::v1::{self, Command, Effect, Outcome};
 
 /// A change of users or roles copies all of them. That takes about as long as visiting so many keys.
 const AUTH_CHANGE_KEYS: usize = 1_000;
@@ -87,7 +87,7 @@ impl KvStore {
         match step {
             Step::Done(reply) => {
                 if self.store.revision() > before {
-                    let oldest = (self.feature_level >= ANY_SIZE_LEVEL).then(|| self.store.oldest());
+                    let oldest = (!execute::old_levels::apply_at(self.feature_level)).then(|| self.store.oldest());
                     self.timeline.note(self.latest_stamp, self.store.revision(), oldest);
                 }
                 Some(reply)
@@ -131,7 +131,7 @@ impl KvStore {
         match LogEntry::decode(envelope) {
             Ok(LogEntry::Write { envelope, .. }) => match envelope.write {
                 AnyWrite::Model(write) => write.expected_keys(&self.store),
-                AnyWrite::V1(command) => command.expected_keys(&self.store),
+                AnyWrite::Plain(command) => command.expected_keys(&self.store),
             },
             Ok(LogEntry::ChangeUsers { .. } | LogEntry::InitialRoot { .. }) => AUTH_CHANGE_KEYS,
             Ok(LogEntry::Maintenance(_) | LogEntry::Roster(_)) | Err(_) => 1,
@@ -193,7 +193,7 @@ impl KvStore {
                 Ok(Begun::Done(written)) => Ok(Effect::of(written, None)),
                 Err(refusal) => Err(refusal),
             },
-            AnyWrite::V1(command) => match v1::dispatch(store, &command, now, level) {
+            AnyWrite::Plain(command) => match plain::dispatch(store, &command, now, level) {
                 Ok(Begun::Task(task)) => {
                     return self.advance(task, Recipient::Client { session, command: Some(command) });
                 }

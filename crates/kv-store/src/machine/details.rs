@@ -4,9 +4,9 @@ use bytes::Bytes;
 
 use super::KvStore;
 use crate::model::{LeaseId, MAX_ANSWER_BYTES, Stamp};
+use crate::plain::{Found, Item};
 use crate::protocol::{Details, Expiry};
 use crate::store::Key;
-use crate::v1::{Found, Item};
 
 /// The most keys that are listed for one lease.
 const MAX_NAMED_KEYS: usize = 100;

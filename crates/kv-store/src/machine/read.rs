@@ -4,9 +4,9 @@ use bytes::Bytes;
 
 use super::KvStore;
 use crate::model::{Read, Refusal, Revision, Stamp};
+use crate::plain::{Answer, Item, Query, RevisionError};
 use crate::protocol::{AnyRead, ReadResponse};
-use crate::v1::{Answer, Item, Query, RevisionError};
-use crate::{execute, v1};
+use crate::{execute, plain};
 
 impl KvStore {
     /// The response to a client's read at cluster time `now`.
@@ -18,14 +18,16 @@ impl KvStore {
                 let (results, visited) = execute::read(&self.store, &self.timeline, read, now);
                 ReadResponse::of_model(results, self.revision(), visited)
             }
-            AnyRead::V1 { query, details: false } => ReadResponse::of_v1(Ok(v1::query(&self.store, query, now))),
-            AnyRead::V1 { query, details: true } => {
-                let (answer, visited) = v1::query(&self.store, query, now);
+            AnyRead::Plain { query, details: false } => {
+                ReadResponse::of_plain(Ok(plain::query(&self.store, query, now)))
+            }
+            AnyRead::Plain { query, details: true } => {
+                let (answer, visited) = plain::query(&self.store, query, now);
                 let details = self.details_at(&answer.found, now);
                 let listed = details.expiries.len() + details.lease_keys.iter().map(Vec::len).sum::<usize>();
-                ReadResponse { payload: details.to_payload(), ..ReadResponse::of_v1(Ok((answer, visited + listed))) }
+                ReadResponse { payload: details.to_payload(), ..ReadResponse::of_plain(Ok((answer, visited + listed))) }
             }
-            AnyRead::V1At(query, revision) => ReadResponse::of_v1(self.query_at_counted(query, *revision)),
+            AnyRead::PlainAt(query, revision) => ReadResponse::of_plain(self.query_at_counted(query, *revision)),
         }
     }
 
@@ -43,7 +45,7 @@ impl KvStore {
 
     /// The same, and how many keys it visited: its time grows with them.
     pub fn query_counted(&self, query: &Query) -> (Answer, usize) {
-        v1::query(&self.store, query, self.latest_stamp)
+        plain::query(&self.store, query, self.latest_stamp)
     }
 
     /// Reads the state at `revision`. The result never changes: pages of one revision show one state.
@@ -62,11 +64,11 @@ impl KvStore {
     /// # Errors
     /// As [`Self::query_at`].
     pub fn query_at_counted(&self, query: &Query, revision: Revision) -> Result<(Answer, usize), RevisionError> {
-        v1::query_at(&self.store, query, revision, self.latest_stamp)
+        plain::query_at(&self.store, query, revision, self.latest_stamp)
     }
 
     /// One key at `revision`, or now for a future revision. `None` also if the revision is compacted.
     pub fn get_at(&self, key: &[u8], revision: Revision) -> Option<Item> {
-        (revision >= self.store.oldest()).then(|| v1::item_at(&self.store, key, revision).0)?
+        (revision >= self.store.oldest()).then(|| plain::item_at(&self.store, key, revision).0)?
     }
 }

@@ -1,5 +1,5 @@
 //! What a write touches. Permissions and a node's size limits are both checked against this, so each is written once, for all
-//! operations and for the commands of the first release.
+//! operations and for the plain commands.
 
 use super::{Get, Keys, KeysRef, LeaseId, Op, Put, PutLease, Write};
 

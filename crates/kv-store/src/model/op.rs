@@ -225,20 +225,6 @@ impl Op {
         self.parts().map(own).fold(if is_large { ANY_SIZE_LEVEL } else { 0 }, u32::max)
     }
 
-    /// The same for a cluster below feature level 4, which cannot read the past in a transaction. Those reads become empty ones.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn without_past(&self) -> Self {
-        let each = |ops: &[Self]| ops.iter().map(Self::without_past).collect();
-        match self {
-            Self::GetAt(get, _) => Self::Get(Get { limit: 0, count: false, ..get.clone() }),
-            Self::Txn(Txn { compares, then, otherwise }) => {
-                Self::Txn(Txn { compares: compares.clone(), then: each(then), otherwise: each(otherwise) })
-            }
-            Self::Get(_) | Self::Put(_) | Self::Delete(_) | Self::Increment { .. } => self.clone(),
-        }
-    }
-
     /// Whether it may write a value.
     pub(crate) fn adds_data(&self) -> bool {
         self.parts().any(|op| match op {

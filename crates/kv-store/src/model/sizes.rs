@@ -69,7 +69,7 @@ impl SizeLimits {
         SizeError::check_bytes("the start key", start.map_or(0, <[u8]>::len), self.of_operations().key_bytes)
     }
 
-    /// The settings cannot exceed the limits of the first release, so their maximum stands for the higher limits of operations.
+    /// The settings cannot exceed the limits of plain commands, so their maximum stands for the higher limits of operations.
     pub(crate) fn of_operations(&self) -> Self {
         let raised = |set: u64, maximum: usize, higher: usize| if set < maximum as u64 { set } else { higher as u64 };
         Self {

@@ -6,15 +6,15 @@ use std::fmt;
 use crate::model::{
     Access, Accesses, PinId, Quoted, Read, Revision, Right, SizeError, SizeLimits, Summary, Survey, Write,
 };
-use crate::v1::{Command, Query};
+use crate::plain::{Command, Query};
 
 /// A write of either version.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AnyWrite {
     /// Of the model.
     Model(Write),
-    /// Of the first release.
-    V1(Command),
+    /// In the plain form.
+    Plain(Command),
 }
 
 impl AnyWrite {
@@ -22,7 +22,7 @@ impl AnyWrite {
     pub fn level(&self) -> u32 {
         match self {
             Self::Model(write) => write.level(),
-            Self::V1(_) => 0,
+            Self::Plain(_) => 0,
         }
     }
 
@@ -30,7 +30,7 @@ impl AnyWrite {
     pub fn pin(&self) -> Option<(PinId, Option<Revision>)> {
         match self {
             Self::Model(write) => write.pin(),
-            Self::V1(_) => None,
+            Self::Plain(_) => None,
         }
     }
 
@@ -46,14 +46,14 @@ impl AnyWrite {
 
     /// Whether it only renews a lease.
     pub const fn is_renewal(&self) -> bool {
-        matches!(self, Self::V1(Command::KeepAlive { .. }))
+        matches!(self, Self::Plain(Command::KeepAlive { .. }))
     }
 
     /// Whether it may write a value or grant a lease.
     pub fn adds_data(&self) -> bool {
         match self {
             Self::Model(write) => write.adds_data(),
-            Self::V1(command) => command.adds_data(),
+            Self::Plain(command) => command.adds_data(),
         }
     }
 
@@ -61,7 +61,7 @@ impl AnyWrite {
     pub fn audit_words(&self) -> impl fmt::Display {
         fmt::from_fn(|f| match self {
             Self::Model(write) => write.fmt_audit(f),
-            Self::V1(command) => command.fmt_audit(f),
+            Self::Plain(command) => command.fmt_audit(f),
         })
     }
 
@@ -69,7 +69,7 @@ impl AnyWrite {
     pub(crate) fn returns_keys(&self) -> bool {
         match self {
             Self::Model(write) => write.returns_keys(),
-            Self::V1(command) => command.returns_keys(),
+            Self::Plain(command) => command.returns_keys(),
         }
     }
 
@@ -77,28 +77,28 @@ impl AnyWrite {
     pub(crate) fn is_remembered(&self) -> bool {
         match self {
             Self::Model(_) => true,
-            Self::V1(command) => !command.only_reads(),
+            Self::Plain(command) => !command.only_reads(),
         }
     }
 
     pub(super) fn check_sizes(&self, limits: &SizeLimits) -> Result<(), SizeError> {
         match self {
             Self::Model(write) => write.check_sizes(limits),
-            Self::V1(command) => command.check_sizes(limits),
+            Self::Plain(command) => command.check_sizes(limits),
         }
     }
 
     pub(super) fn fmt_log(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Model(write) => write.fmt_log(f),
-            Self::V1(command) => command.fmt_log(f),
+            Self::Plain(command) => command.fmt_log(f),
         }
     }
 
     pub(super) fn summary(&self) -> Summary<'_> {
         match self {
             Self::Model(write) => write.summary(),
-            Self::V1(command) => command.summary(),
+            Self::Plain(command) => command.summary(),
         }
     }
 }
@@ -107,7 +107,7 @@ impl Accesses for AnyWrite {
     fn check_each<E>(&self, check: &mut impl FnMut(Access<'_>) -> Result<(), E>) -> Result<(), E> {
         match self {
             Self::Model(write) => write.check_each(check),
-            Self::V1(command) => command.check_each(check),
+            Self::Plain(command) => command.check_each(check),
         }
     }
 }
@@ -117,15 +117,15 @@ impl Accesses for AnyWrite {
 pub enum AnyRead {
     /// Of the model. It is boxed because every request in flight has room for a read.
     Model(Box<Read>),
-    /// Of the first release.
-    V1 {
+    /// In the plain form.
+    Plain {
         /// What to read.
         query: Query,
         /// Whether the client wants [`Details`](super::Details).
         details: bool,
     },
-    /// Of the first release, at a past revision.
-    V1At(Query, Revision),
+    /// In the plain form, at a past revision.
+    PlainAt(Query, Revision),
 }
 
 impl AnyRead {
@@ -133,7 +133,7 @@ impl AnyRead {
     pub fn right(&self) -> Right<'_> {
         match self {
             Self::Model(read) => Right::for_read(read),
-            Self::V1 { query, .. } | Self::V1At(query, _) => Right::to_read(query),
+            Self::Plain { query, .. } | Self::PlainAt(query, _) => Right::to_read(query),
         }
     }
 
@@ -141,7 +141,7 @@ impl AnyRead {
     pub fn words(&self) -> impl fmt::Display {
         fmt::from_fn(move |f| match self {
             Self::Model(read) => read.fmt_log(f),
-            Self::V1 { query, .. } | Self::V1At(query, _) => match query {
+            Self::Plain { query, .. } | Self::PlainAt(query, _) => match query {
                 Query::Get { key } => write!(f, "op=get key={}", Quoted(key)),
                 Query::Scan { prefix, .. } => write!(f, "op=get prefix={}", Quoted(prefix)),
                 Query::Leases { .. } => f.write_str("op=lease_list"),
@@ -153,7 +153,7 @@ impl AnyRead {
     pub fn pin(&self) -> Option<(PinId, Option<Revision>)> {
         match self {
             Self::Model(read) => read.pin(),
-            Self::V1 { .. } | Self::V1At(..) => None,
+            Self::Plain { .. } | Self::PlainAt(..) => None,
         }
     }
 
@@ -161,8 +161,8 @@ impl AnyRead {
     pub(crate) fn reads_leases(&self) -> bool {
         match self {
             Self::Model(read) => matches!(**read, Read::Lease { .. } | Read::Survey(Survey::Leases(_))),
-            Self::V1 { details: true, .. } => true,
-            Self::V1 { query, .. } | Self::V1At(query, _) => matches!(query, Query::Leases { .. }),
+            Self::Plain { details: true, .. } => true,
+            Self::Plain { query, .. } | Self::PlainAt(query, _) => matches!(query, Query::Leases { .. }),
         }
     }
 
@@ -170,15 +170,15 @@ impl AnyRead {
     pub fn is_short(&self) -> bool {
         match self {
             Self::Model(read) => read.is_short(),
-            Self::V1 { query, .. } => query.is_short(),
-            Self::V1At(..) => false,
+            Self::Plain { query, .. } => query.is_short(),
+            Self::PlainAt(..) => false,
         }
     }
 
     pub(super) fn check_sizes(&self, limits: &SizeLimits) -> Result<(), SizeError> {
         match self {
             Self::Model(read) => read.check_sizes(limits),
-            Self::V1 { query, .. } | Self::V1At(query, _) => query.check_sizes(limits),
+            Self::Plain { query, .. } | Self::PlainAt(query, _) => query.check_sizes(limits),
         }
     }
 }

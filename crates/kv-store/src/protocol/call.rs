@@ -110,11 +110,11 @@ impl ApiCall {
                 return Self::of_write(payload).map_err(|error| rejection(RequestErrorKind::Invalid, &error));
             }
             RequestBody::Read { query, consistency } => {
-                Self::Read(AnyRead::V1 { query, details: options().details }, consistency)
+                Self::Read(AnyRead::Plain { query, details: options().details }, consistency)
             }
-            RequestBody::ReadAt { query, revision } => Self::ReadAt(AnyRead::V1At(query, revision), revision),
+            RequestBody::ReadAt { query, revision } => Self::ReadAt(AnyRead::PlainAt(query, revision), revision),
             RequestBody::Watch { target, from, previous } => {
-                Self::Watch { keys: target.into(), from, previous, format: WatchFormat::V1 }
+                Self::Watch { keys: target.into(), from, previous, format: WatchFormat::Plain }
             }
             RequestBody::Unwatch { id } => Self::Unwatch(id),
             RequestBody::NodeStatus if payload.starts_with(EVENTS_MARK) => Self::Events(payload),

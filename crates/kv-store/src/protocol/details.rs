@@ -60,23 +60,23 @@ pub struct Details {
     #[doc(hidden)]
     #[serde(skip)]
     pub notes: Option<Box<ClusterNotes>>,
-    /// For `raftctl`. Only with the node's status, and not from releases up to 0.1.2.
+    /// For `raftctl`. Only with the node's status.
     #[doc(hidden)]
     #[serde(skip)]
     pub annex: Option<Box<AnnexStatus>>,
-    /// For `raftctl`. Only with the node's status, while replication is slow, and not from releases up to 0.1.3.
+    /// For `raftctl`. Only with the node's status, while replication is slow.
     #[doc(hidden)]
     #[serde(skip)]
     pub replication: Option<Box<SlowReplication>>,
-    /// For `raftctl`: why the node cannot serve its clients. Only with its status, and not from releases up to 0.1.4.
+    /// For `raftctl`: why the node cannot serve its clients. Only with its status.
     #[doc(hidden)]
     #[serde(skip)]
     pub trouble: Option<String>,
-    /// For `raftctl`. Only with the node's status, while it knows no leader, and not from releases up to 0.1.4.
+    /// For `raftctl`. Only with the node's status, while it knows no leader.
     #[doc(hidden)]
     #[serde(skip)]
     pub leaderless: Option<Box<Leaderless>>,
-    /// For `raftctl` and a gateway. Only with the node's status, and not from releases up to 0.1.5.
+    /// For `raftctl` and a gateway. Only with the node's status.
     #[doc(hidden)]
     #[serde(skip)]
     pub own_data: Option<Box<OwnData>>,

@@ -15,7 +15,7 @@ use bytes::Bytes;
 
 use super::{AuthRequest, OpRequest, RequestBody, ResponseBody};
 use crate::model::Revision;
-use crate::v1::{Effect, Outcome};
+use crate::plain::{Effect, Outcome};
 
 /// Asks whether the node is still there. Nodes of every release respond to it at once and to anybody, as no watch has this ID.
 pub const PROBE: RequestBody = RequestBody::Unwatch { id: u64::MAX };

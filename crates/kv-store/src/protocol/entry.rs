@@ -23,7 +23,7 @@ use super::{AnyEnvelope, EnvelopeError, SessionHeader};
 use crate::encoding::encoded;
 use crate::model::{ANY_SIZE_LEVEL, AUTH_LEVEL, Change, ClusterCommand, Identity, PasswordHash, RosterChange};
 
-pub(super) const MAINTENANCE_VERSION: u8 = 2;
+const MAINTENANCE_VERSION: u8 = 2;
 pub(super) const SENDER_VERSION: u8 = 3;
 const ROSTER_VERSION: u8 = 5;
 

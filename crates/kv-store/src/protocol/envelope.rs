@@ -19,14 +19,14 @@
 //! each log. The two differences wrap around, so that any header can be encoded.
 
 use bytes::{BufMut, Bytes};
-use postcard::ser_flavors::Size;
 use serde::{Deserialize, Serialize};
 
 use super::AnyWrite;
 use super::op_decoder::Decoder;
 use crate::encoding::Reader;
+use crate::encoding::Unreadable;
 use crate::model::{ClientId, MAX_AHEAD_NS, MAX_KEY_BYTES, MAX_PRINCIPAL_BYTES, MAX_VALUE_BYTES, Stamp, Write};
-use crate::v1::{BorrowedCommand, Command};
+use crate::plain::{BorrowedCommand, Command};
 
 /// The version of an envelope that holds a [`Command`].
 pub const ENVELOPE_VERSION: u8 = 1;
@@ -62,7 +62,7 @@ impl AnyEnvelope {
     pub(super) fn encode(&self) -> Bytes {
         match &self.write {
             AnyWrite::Model(write) => write.seal(&self.session, &self.principal),
-            AnyWrite::V1(command) => self.session.seal(&self.principal, command),
+            AnyWrite::Plain(command) => self.session.seal(&self.principal, command),
         }
     }
 
@@ -73,7 +73,7 @@ impl AnyEnvelope {
             [ENVELOPE_VERSION, ref rest @ ..] => {
                 let (session, principal, rest) = decode_header(bytes, rest)?;
                 let command = decode_whole::<BorrowedCommand<'_>>(rest)?.within(bytes);
-                Ok(Self { session, principal, write: AnyWrite::V1(command) })
+                Ok(Self { session, principal, write: AnyWrite::Plain(command) })
             }
             [WRITE_VERSION, ref rest @ ..] => {
                 let (session, principal, rest) = decode_header(bytes, rest)?;
@@ -86,7 +86,7 @@ impl AnyEnvelope {
 }
 
 impl Write {
-    /// The bytes of its [`OpEnvelope`](crate::ops::OpEnvelope).
+    /// The bytes of its envelope.
     pub fn seal(&self, session: &SessionHeader, principal: &Principal) -> Bytes {
         session.seal_as(WRITE_VERSION, principal, self)
     }
@@ -132,13 +132,13 @@ impl SessionHeader {
         let answered = self.sequence.wrapping_sub(self.lowest_unanswered);
         let time_ns = self.deadline.0.wrapping_sub(self.birth.0);
         let rest = (self.sequence, answered, time_ns, principal.as_bytes(), command);
-        let rest_bytes = postcard::serialize_with_flavor(&rest, Size::default()).expect("counting cannot fail");
+        let rest_bytes = postcard::serialized_size(&rest).expect("counting cannot fail");
 
         let mut out = Vec::with_capacity(FIXED_BYTES + rest_bytes);
         out.put_u8(version);
         out.put_u64_le(self.client.0);
         out.put_u64_le(self.birth.0);
-        postcard::to_extend(&rest, out).expect("only memory is written to").into()
+        postcard::serialize_with_flavor(&rest, out).expect("only memory is written to").into()
     }
 }
 
@@ -196,7 +196,7 @@ pub enum EnvelopeError {
     },
     /// The command cannot be parsed: it is truncated, or a variant this server does not know.
     #[error("the command cannot be read ({0}); upgrade the servers before the clients")]
-    Command(postcard::Error),
+    Command(Unreadable),
     /// Something follows the command.
     #[error("{size_bytes} bytes follow the command")]
     TrailingBytes {
@@ -208,7 +208,7 @@ pub enum EnvelopeError {
 /// Reads postcard. Trailing bytes are an error.
 #[inline(always)]
 pub(super) fn decode_whole<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, EnvelopeError> {
-    match postcard::take_from_bytes(bytes).map_err(EnvelopeError::Command)? {
+    match postcard::take_from_bytes(bytes).map_err(|error| EnvelopeError::Command(error.into()))? {
         (fields, []) => Ok(fields),
         (_, rest) => Err(EnvelopeError::TrailingBytes { size_bytes: rest.len() }),
     }

@@ -18,7 +18,7 @@ mod annex;
 mod any;
 mod auth_request;
 mod call;
-mod compat;
+mod command_envelope;
 mod details;
 pub mod disguise;
 mod entry;
@@ -39,7 +39,7 @@ pub use self::annex::{AnnexCursor, AnnexHash, AnnexListing, AnnexPage, AnnexPosi
 pub use self::any::{AnyRead, AnyWrite};
 pub use self::auth_request::{AuthRequest, AuthResponse, AuthStatus, Token};
 pub use self::call::{ApiCall, UserCall};
-pub use self::compat::{Action, Attributed, Entry, Envelope, OpEnvelope};
+pub use self::command_envelope::Envelope;
 pub use self::details::{
     CatchingUp, ClusterNotes, Details, Expiry, Leaderless, LevelBlocker, LevelStatus, MemberAddresses, OwnData,
     ReadOptions, SlowReplication,
@@ -61,6 +61,7 @@ pub use self::wire::{
     NodeAddress, NodeStatus, Push, PushBody, Request, RequestBody, RequestError, RequestErrorKind, Response,
     ResponseBody,
 };
+pub use crate::encoding::Unreadable;
 pub use crate::model::{
     ANY_SIZE_LEVEL, AgedChange, At, Direction, EventOrder, History, HistoryPage, HistoryPlace, Import, ImportedLease,
     ImportedValue, LISTED_BYTES, Listed, ListedItem, Listing, MAX_LARGE_OP_DEPTH, MAX_LARGE_OP_PARTS, MAX_LISTED_SPANS,

@@ -4,9 +4,8 @@ use bytes::Bytes;
 use serde::Deserialize;
 
 use super::EnvelopeError;
+use crate::encoding::Unreadable;
 use crate::model::{Listing, MAX_LARGE_OP_DEPTH, MAX_LARGE_OP_PARTS, Op, Put, Read, Txn, Write};
-
-const OVER_THE_LIMIT: postcard::Error = postcard::Error::DeserializeBadEncoding;
 
 pub(super) struct Decoder<'a> {
     bytes: &'a Bytes,
@@ -20,7 +19,7 @@ impl<'a> Decoder<'a> {
     pub(super) fn whole<T>(
         bytes: &'a Bytes,
         part: &'a [u8],
-        read: fn(&mut Self) -> postcard::Result<T>,
+        read: fn(&mut Self) -> Result<T, Unreadable>,
     ) -> Result<T, EnvelopeError> {
         let mut decoder =
             Self { bytes, rest: part, depth_left: MAX_LARGE_OP_DEPTH, parts_left: MAX_LARGE_OP_PARTS - 1 };
@@ -31,13 +30,13 @@ impl<'a> Decoder<'a> {
         }
     }
 
-    pub(super) fn value<T: Deserialize<'a>>(&mut self) -> postcard::Result<T> {
+    pub(super) fn value<T: Deserialize<'a>>(&mut self) -> Result<T, Unreadable> {
         let (value, rest) = postcard::take_from_bytes(self.rest)?;
         self.rest = rest;
         Ok(value)
     }
 
-    pub(super) fn write(&mut self) -> postcard::Result<Write> {
+    pub(super) fn write(&mut self) -> Result<Write, Unreadable> {
         Ok(match self.value::<u8>()? {
             0 => Write::Op(self.op()?),
             1 => Write::GrantLease { id: self.value()?, ttl_ms: self.value()? },
@@ -45,11 +44,11 @@ impl<'a> Decoder<'a> {
             3 => Write::Outlined(self.op()?, self.value()?),
             4 => Write::Import(self.value()?),
             5 => Write::Roster(self.value()?),
-            _ => return Err(postcard::Error::DeserializeBadEnum),
+            _ => return Err(Unreadable),
         })
     }
 
-    pub(super) fn read(&mut self) -> postcard::Result<Read> {
+    pub(super) fn read(&mut self) -> Result<Read, Unreadable> {
         Ok(match self.value::<u8>()? {
             0 => Read::Op(self.op()?),
             1 => Read::Past(self.value()?, self.value()?),
@@ -57,11 +56,11 @@ impl<'a> Decoder<'a> {
             3 => Read::Outlined(self.op()?, self.value()?),
             4 => Read::List { listings: self.list(Self::listing)?, pin: self.value()?, keeps_pin: self.value()? },
             5 => Read::Survey(self.value()?),
-            _ => return Err(postcard::Error::DeserializeBadEnum),
+            _ => return Err(Unreadable),
         })
     }
 
-    fn op(&mut self) -> postcard::Result<Op> {
+    fn op(&mut self) -> Result<Op, Unreadable> {
         Ok(match self.value::<u8>()? {
             0 => Op::Get(self.value()?),
             1 => {
@@ -74,25 +73,25 @@ impl<'a> Decoder<'a> {
             3 => Op::Increment { key: self.value()?, by: self.value()? },
             4 => Op::Txn(self.txn()?),
             5 => Op::GetAt(self.value()?, self.value()?),
-            _ => return Err(postcard::Error::DeserializeBadEnum),
+            _ => return Err(Unreadable),
         })
     }
 
-    fn txn(&mut self) -> postcard::Result<Txn> {
-        self.depth_left = self.depth_left.checked_sub(1).ok_or(OVER_THE_LIMIT)?;
+    fn txn(&mut self) -> Result<Txn, Unreadable> {
+        self.depth_left = self.depth_left.checked_sub(1).ok_or(Unreadable)?;
         let txn =
             Txn { compares: self.list(Self::value)?, then: self.list(Self::op)?, otherwise: self.list(Self::op)? };
         self.depth_left += 1;
         Ok(txn)
     }
 
-    fn listing(&mut self) -> postcard::Result<Listing> {
+    fn listing(&mut self) -> Result<Listing, Unreadable> {
         Ok(Listing { spans: self.list(Self::value)?, wanted: self.value()? })
     }
 
-    fn list<T>(&mut self, read: fn(&mut Self) -> postcard::Result<T>) -> postcard::Result<Vec<T>> {
+    fn list<T>(&mut self, read: fn(&mut Self) -> Result<T, Unreadable>) -> Result<Vec<T>, Unreadable> {
         let length = self.value()?;
-        self.parts_left = self.parts_left.checked_sub(length).ok_or(OVER_THE_LIMIT)?;
+        self.parts_left = self.parts_left.checked_sub(length).ok_or(Unreadable)?;
         (0..length).map(|_| read(self)).collect()
     }
 }

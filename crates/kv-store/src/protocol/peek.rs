@@ -10,7 +10,7 @@ use super::any::AnyWrite;
 use super::entry::split_sender;
 use super::envelope::{AnyEnvelope, SessionHeader, command_of, session_of};
 use crate::model::{Access, Accesses, KeysRef, Write};
-use crate::v1::Command;
+use crate::plain::Command;
 
 /// The beginning of a [`Command`], with the same numbers of variants.
 #[derive(Deserialize)]
@@ -49,7 +49,7 @@ impl Intent {
             Some(Beginning::Delete(_) | Beginning::RevokeLease) => Self::Release,
             Some(Beginning::Transact) | None if entry.len() <= MAX_RELEASE_BYTES => match write_of(entry) {
                 Some(AnyWrite::Model(write)) => Self::of_write(&write),
-                Some(AnyWrite::V1(command)) => Self::of_command(&command),
+                Some(AnyWrite::Plain(command)) => Self::of_command(&command),
                 None => Self::Change,
             },
             Some(
@@ -111,7 +111,9 @@ impl Intent {
 /// Hashes of the keys that the write in `entry` names and may change, or of the lease that it grants or revokes.
 pub fn subjects(entry: &Bytes) -> Vec<u64> {
     let Some(write) = write_of(entry) else { return Vec::new() };
-    if let AnyWrite::V1(Command::RevokeLease { id }) | AnyWrite::Model(Write::GrantLease { id: Some(id), .. }) = write {
+    if let AnyWrite::Plain(Command::RevokeLease { id }) | AnyWrite::Model(Write::GrantLease { id: Some(id), .. }) =
+        write
+    {
         return vec![id.0.get()];
     }
 

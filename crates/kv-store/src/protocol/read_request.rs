@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::op_decoder::Decoder;
 use super::{AnnexListing, Consistency, EnvelopeError, Inquiry, LogRequest, RequestError, TransferRequest};
+use crate::encoding::Unreadable;
 use crate::encoding::encoded;
 use crate::model::{KeyChange, Keys, Read, Revision};
 
@@ -93,7 +94,7 @@ pub enum WatchPush {
 }
 
 impl Decoder<'_> {
-    fn request(&mut self) -> postcard::Result<OpRequest> {
+    fn request(&mut self) -> Result<OpRequest, Unreadable> {
         Ok(match self.value::<u8>()? {
             0 => OpRequest::Read(self.read()?, self.value()?),
             1 => OpRequest::Watch { keys: self.value()?, from: self.value()?, previous: self.value()? },
@@ -108,7 +109,7 @@ impl Decoder<'_> {
             7 => OpRequest::Transfer(self.value()?),
             8 => OpRequest::EndTransfer(self.value()?),
             9 => OpRequest::Credit(self.value()?),
-            _ => return Err(postcard::Error::DeserializeBadEnum),
+            _ => return Err(Unreadable),
         })
     }
 }

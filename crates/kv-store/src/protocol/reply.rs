@@ -2,8 +2,9 @@
 
 use bytes::Bytes;
 
+use crate::encoding::Unreadable;
 use crate::model::{OpResult, Outline, Refusal, Revision};
-use crate::v1::{Effect, OperationResult, Outcome};
+use crate::plain::{Effect, OperationResult, Outcome};
 
 /// The reply to a command, the same for every retry.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -46,8 +47,8 @@ impl Reply {
             Ok(Effect::Transacted { results, .. }) => match Outline::from_payload(&self.results) {
                 Some(outline) => sum(outline.facts()),
                 None => {
-                    let of_v1 = || results.iter().filter_map(OperationResult::to_model).collect();
-                    sum(&OpResult::from_payload(&self.results).unwrap_or_else(of_v1))
+                    let of_plain = || results.iter().filter_map(OperationResult::to_model).collect();
+                    sum(&OpResult::from_payload(&self.results).unwrap_or_else(of_plain))
                 }
             },
             Ok(_) | Err(_) => 0,
@@ -56,13 +57,13 @@ impl Reply {
 
     /// Its encoded size, which is the same on every replica, unlike its size in memory.
     pub fn size_bytes(&self) -> usize {
-        let outcome = postcard::serialize_with_flavor(&self.outcome, postcard::ser_flavors::Size::default());
+        let outcome = postcard::serialized_size(&self.outcome);
         outcome.expect("counting cannot fail") + self.results.len()
     }
 
     /// Adds its bytes: the outcome in postcard, then the results.
     pub fn encode(&self, out: &mut Vec<u8>) {
-        *out = postcard::to_extend(&self.outcome, std::mem::take(out)).expect("only memory is written to");
+        postcard::to_extend(&self.outcome, out).expect("only memory is written to");
         out.extend_from_slice(&self.results);
     }
 
@@ -70,7 +71,7 @@ impl Reply {
     ///
     /// # Errors
     /// If they are truncated, or of a later version.
-    pub fn decode(bytes: &[u8]) -> Result<Self, postcard::Error> {
+    pub fn decode(bytes: &[u8]) -> Result<Self, Unreadable> {
         let (outcome, results) = postcard::take_from_bytes(bytes)?;
         Ok(Self { outcome, results: Bytes::copy_from_slice(results) })
     }

@@ -8,7 +8,7 @@ use super::{PushBody, RequestError, RequestErrorKind, ResponseBody, WatchPush};
 use crate::encoding::encoded;
 use crate::execute::Results;
 use crate::model::{KeyChange, Refusal, Revision};
-use crate::v1::{Answer, RevisionError, WatchEvent};
+use crate::plain::{Answer, RevisionError, WatchEvent};
 
 /// The response to a read.
 #[derive(Debug)]
@@ -32,7 +32,7 @@ impl ReadResponse {
         Self { body: Ok(body), payload, visited, continues }
     }
 
-    pub(crate) fn of_v1(answer: Result<(Answer, usize), RevisionError>) -> Self {
+    pub(crate) fn of_plain(answer: Result<(Answer, usize), RevisionError>) -> Self {
         let (body, visited) = match answer {
             Ok((answer, visited)) => (Ok(ResponseBody::Answer(answer)), visited),
             Err(error @ RevisionError::NotReached { .. }) => (Err(rejection(RequestErrorKind::Invalid, &error)), 1),
@@ -48,7 +48,7 @@ impl ReadResponse {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum WatchFormat {
     /// The watch begins with a push, and its response ends it.
-    V1,
+    Plain,
     /// The watch begins with its response, and a push ends it. So it is no request in flight.
     Model,
     /// The same for a gateway ([`OpRequest::RelayedWatch`](super::OpRequest::RelayedWatch)).
@@ -71,7 +71,7 @@ impl WatchFormat {
     /// Says that the watch has begun, when the node was at this revision.
     pub const fn started(self, revision: Revision) -> WatchMessage {
         match self {
-            Self::V1 => WatchMessage::Push(PushBody::Watching { revision }, Bytes::new()),
+            Self::Plain => WatchMessage::Push(PushBody::Watching { revision }, Bytes::new()),
             Self::Model | Self::Relayed { .. } => WatchMessage::Response(Ok(acknowledgement(revision))),
         }
     }
@@ -79,7 +79,7 @@ impl WatchFormat {
     /// The payload of [`PushBody::Events`].
     pub fn encode(self, changes: impl Iterator<Item = KeyChange>) -> Bytes {
         match self {
-            Self::V1 => encoded(&changes.map(WatchEvent::from).collect::<Vec<_>>()),
+            Self::Plain => encoded(&changes.map(WatchEvent::from).collect::<Vec<_>>()),
             Self::Model | Self::Relayed { .. } => encoded(&WatchPush::Changes(changes.collect())),
         }
     }
@@ -97,7 +97,7 @@ impl WatchFormat {
     /// Says that the watch has ended: for this reason, or because its client asked.
     pub fn ended(self, reason: Option<RequestError>) -> Option<WatchMessage> {
         match self {
-            Self::V1 => Some(WatchMessage::Response(reason.map_or(Ok(ResponseBody::Unwatched), Err))),
+            Self::Plain => Some(WatchMessage::Response(reason.map_or(Ok(ResponseBody::Unwatched), Err))),
             Self::Model | Self::Relayed { .. } => {
                 reason.map(|reason| WatchMessage::Push(PushBody::Events, encoded(&WatchPush::Ended(reason))))
             }

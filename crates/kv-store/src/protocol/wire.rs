@@ -3,8 +3,9 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
+use crate::encoding::Unreadable;
 use crate::model::{Refusal, Revision, StateHash};
-use crate::v1::{Answer, Outcome, Query, WatchTarget};
+use crate::plain::{Answer, Outcome, Query, WatchTarget};
 
 /// A request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -377,7 +378,7 @@ impl RequestError {
         if !matches!(self.kind, RequestErrorKind::Denied | RequestErrorKind::Unauthenticated) {
             return (self, Bytes::new());
         }
-        let payload = postcard::to_allocvec(&self.kind).expect("only memory is written to");
+        let payload = postcard::to_vec(&self.kind).expect("only memory is written to");
         (Self { kind: RequestErrorKind::Invalid, ..self }, payload.into())
     }
 }
@@ -387,7 +388,7 @@ impl Response {
     ///
     /// # Errors
     /// If the header is no response.
-    pub fn decode(header: &[u8], payload: &[u8]) -> Result<Self, postcard::Error> {
+    pub fn decode(header: &[u8], payload: &[u8]) -> Result<Self, Unreadable> {
         let mut response: Self = postcard::from_bytes(header)?;
         if let Err(error) = &mut response.body {
             error.kind = postcard::from_bytes(payload).unwrap_or(error.kind);

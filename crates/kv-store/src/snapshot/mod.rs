@@ -39,6 +39,7 @@ mod preface;
 mod restore;
 mod take;
 
+use crate::encoding::Unreadable;
 use crate::model::{LeaseId, Limits, StateHash};
 
 pub use contents::{SnapshotReader, SnapshotRest};
@@ -185,7 +186,7 @@ pub enum Damage {
     },
     /// It is truncated, or a variant this server does not know.
     #[error("a kept reply cannot be read ({0})")]
-    Reply(postcard::Error),
+    Reply(Unreadable),
     /// Sequences increase, none below the lowest unanswered one; and a reply has one encoding.
     #[error("the kept reply to request {sequence} is out of order, or not in its shortest encoding")]
     ReplyOrder {

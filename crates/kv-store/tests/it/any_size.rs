@@ -123,7 +123,7 @@ fn a_read_of_leases_waits_for_a_half_written_revision() {
     let mut shop = Shop::of_any_size();
     let own = shop.grant(1);
     shop.fill_leased("k/", 5, own);
-    let awaited = |shop: &Shop, query, details| shop.store.awaited_revision(&AnyRead::V1 { query, details });
+    let awaited = |shop: &Shop, query, details| shop.store.awaited_revision(&AnyRead::Plain { query, details });
     let (key, leases) = (|| Query::Get { key: "k/0000000".into() }, || Query::Leases { from: None });
     assert_eq!(awaited(&shop, leases(), false), None);
     assert_eq!(shop.store.apply_slice(99, Stamp(SECOND_NS), &ClusterCommand::Expire.encode(), 2), None);

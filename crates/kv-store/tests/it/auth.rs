@@ -3,9 +3,10 @@
 use bytes::Bytes;
 use kv_store::auth::Permission::{Read, ReadWrite, Write};
 use kv_store::auth::{
-    AUTH_LEVEL, Action, Attributed, Change, ChangeError, Denial, Identity, Keys, MAX_AUTH_BYTES, MAX_ROLES_PER_USER,
-    Password, PasswordHash, Permission, Right, Token,
+    AUTH_LEVEL, Change, ChangeError, Denial, Identity, Keys, MAX_AUTH_BYTES, MAX_ROLES_PER_USER, Password,
+    PasswordHash, Permission, Right, Token,
 };
+use kv_store::protocol::LogEntry;
 use kv_store::{
     Command, Comparison, Damage, Effect, LeaseChoice, Limits, MAX_KEY_BYTES, Operation, Query, Refusal, SessionHeader,
     SnapshotError, Stamp, Test, Transaction,
@@ -55,7 +56,7 @@ impl Shop {
     }
 
     fn change_as(&mut self, sender: Identity, change: Change<PasswordHash>) -> Reply {
-        self.entry(1, &Attributed::new(sender, Action::Change(self.new_session(), Box::new(change))).encode())
+        self.entry(1, &LogEntry::ChangeUsers { sender, session: self.new_session(), change: Box::new(change) }.encode())
     }
 
     pub(crate) fn write_as(&mut self, sender: Identity, command: Command) -> Reply {
@@ -167,9 +168,13 @@ fn a_retry_across_enabling_is_applied_once() {
     let (mut shop, app) = Shop::with_user(&[(ReadWrite, prefix(""))]);
     shop.change(Change::Disable).unwrap();
     shop.request(1, header(1, 1), increment("n")).unwrap();
-    let enable = Action::Change(header(2, 1), Box::new(Change::Enable { password: None }));
+    let enable = LogEntry::ChangeUsers {
+        sender: Identity::ANONYMOUS,
+        session: header(2, 1),
+        change: Box::new(Change::Enable { password: None }),
+    };
     for _ in 0..2 {
-        shop.entry(1, &Attributed::new(Identity::ANONYMOUS, enable.clone()).encode()).unwrap();
+        shop.entry(1, &enable.encode()).unwrap();
     }
     assert_eq!(counted(&shop.send(app, header(1, 1), increment("n"))), 1);
 }
@@ -196,7 +201,7 @@ fn an_identity_ends_with_its_password_or_its_user() {
 fn the_initial_password_counts_once() {
     let mut shop = Shop::new();
     shop.store.raise_feature_level(AUTH_LEVEL);
-    let initialize = |number| Attributed::new(Identity::OWNER, Action::Initialize(hash(number))).encode();
+    let initialize = |number| LogEntry::InitialRoot { sender: Identity::OWNER, hash: hash(number) }.encode();
     shop.entry(1, &initialize(1)).unwrap();
     assert!(shop.store.is_auth_enabled());
     shop.change(Change::Disable).unwrap();

@@ -49,7 +49,7 @@ proptest! {
         let encoded = envelope.encode();
         prop_assert_eq!(Envelope::decode(&encoded), Ok(envelope.clone()));
         // The borrowed form that decodes and the owned form that encodes are one format.
-        let command = postcard::to_allocvec(&envelope.command).unwrap();
+        let command = postcard::to_vec(&envelope.command).unwrap();
         prop_assert!(encoded.ends_with(&command));
     }
 

@@ -13,8 +13,9 @@ use kv_store::api::{
     NodeAddress, NodeStatus, Push, PushBody, Request, RequestBody, RequestError, RequestErrorKind, Response,
     ResponseBody, WatchEvent, WatchTarget,
 };
+use kv_store::protocol::LogEntry;
 use kv_store::{
-    Answer, ClientId, ClusterCommand, Command, Comparison, Effect, Entry, Envelope, Found, Item, KvStore, LeaseChoice,
+    Answer, ClientId, ClusterCommand, Command, Comparison, Effect, Envelope, Found, Item, KvStore, LeaseChoice,
     LeaseId, LeaseInfo, Limit, Limits, NotAnInteger, Operation, OperationResult, Outcome, Part, Principal, Query,
     Refusal, Relation, Revision, SessionHeader, Stamp, StateHash, Test, Transaction,
 };
@@ -54,7 +55,7 @@ impl Golden {
     }
 
     pub(crate) fn check<T: Serialize + DeserializeOwned + PartialEq + Debug>(&mut self, name: &str, value: &T) {
-        let fixture = self.check_bytes(name, &postcard::to_allocvec(value).unwrap());
+        let fixture = self.check_bytes(name, &postcard::to_vec(value).unwrap());
         assert_eq!(postcard::from_bytes::<T>(&fixture).as_ref(), Ok(value), "{}: {name}", self.file);
     }
 
@@ -170,7 +171,7 @@ fn commands_and_envelopes() {
         golden.check(name, &command);
         let envelope = Envelope { session, principal: Principal::nobody(), command };
         let fixture = golden.check_bytes(&format!("envelope.{name}"), &envelope.encode());
-        assert_eq!(Entry::decode(&fixture), Ok(Entry::Client(envelope)), "{name}");
+        assert_eq!(Envelope::decode(&fixture), Ok(envelope), "{name}");
     }
     for (name, command) in [
         ("compact", ClusterCommand::Compact { aged: Revision(300), history_bytes: 1 << 28 }),
@@ -179,7 +180,7 @@ fn commands_and_envelopes() {
         ("set_no_quota", ClusterCommand::SetQuota { quota_bytes: None }),
     ] {
         let fixture = golden.check_bytes(name, &command.encode());
-        assert_eq!(Entry::decode(&fixture), Ok(Entry::Cluster(command)), "{name}");
+        assert_eq!(LogEntry::decode(&fixture), Ok(LogEntry::Maintenance(command)), "{name}");
     }
     golden.end();
     assert_variants::<Command>(10);

@@ -1,11 +1,12 @@
 //! The formats of feature level 4, byte for byte, by the rules of `golden`.
 
 use kv_store::api::Consistency;
-use kv_store::ops::{Get, KeyChange, Op, OpEnvelope, OpRequest, Read, WatchPush, Write};
+use kv_store::ops::{Get, KeyChange, Op, OpRequest, Read, WatchPush, Write};
 use kv_store::protocol::{
-    ANY_SIZE_LEVEL, At, Direction, Import, ImportedLease, ImportedValue, Listed, Listing, LogEntry, Order, Outline,
-    PinId, Profile, Rejection, RosterChange, Span, Wanted,
+    ANY_SIZE_LEVEL, At, Direction, Import, ImportedLease, ImportedValue, Listed, Listing, Order, Outline, PinId,
+    Profile, Rejection, RosterChange, Span, Wanted,
 };
+use kv_store::protocol::{AnyEnvelope, AnyWrite, LogEntry};
 use kv_store::{Limits, MAX_KEY_BYTES, Principal, Refusal, Revision, Stamp};
 
 use crate::auth::prefix;
@@ -25,10 +26,9 @@ fn requests_of_any_size() {
         Op::increment("a", 3),
         Op::GetAt(Get::all(prefix("p")), Revision(1)),
     ];
-    let envelope =
-        OpEnvelope { session: header(1, 2), principal: Principal::nobody(), write: Write::Outlined(all_of(ops), pin) };
+    let envelope = entry_of(2, Write::Outlined(all_of(ops), pin));
     let entry = golden.check_bytes("outlined", &envelope.encode());
-    assert_eq!(OpEnvelope::decode(&entry), Some(Ok(envelope)));
+    assert_eq!(LogEntry::decode(&entry), Ok(envelope));
     let outline = golden.check_bytes("outline", &shop.entry_with_results(1, &entry).results);
     assert!(Outline::from_payload(&outline).is_some_and(|outline| outline.has_reads && outline.has_changed));
 
@@ -79,9 +79,9 @@ fn imports_and_the_roster() {
     for (sequence, (name, write)) in
         (1..).zip([("import", Write::Import(Box::new(import))), ("join", Write::Roster(Box::new(join)))])
     {
-        let envelope = OpEnvelope { session: header(1, sequence), principal: Principal::nobody(), write };
+        let envelope = entry_of(sequence, write);
         let entry = golden.check_bytes(name, &envelope.encode());
-        assert_eq!(OpEnvelope::decode(&entry), Some(Ok(envelope)));
+        assert_eq!(LogEntry::decode(&entry), Ok(envelope));
         shop.entry(1, &entry).unwrap();
     }
     let profile = Profile { name: "a".to_owned(), peer_urls: urls, client_urls: vec!["http://a:2".to_owned()] };
@@ -109,4 +109,9 @@ fn imports_and_the_roster() {
     restored.raise_feature_level(ANY_SIZE_LEVEL);
     assert_eq!(restored, shop.store);
     golden.end();
+}
+
+fn entry_of(sequence: u64, write: Write) -> LogEntry {
+    let (session, write) = (header(1, sequence), AnyWrite::Model(write));
+    LogEntry::Write { sender: None, envelope: AnyEnvelope { session, principal: Principal::nobody(), write } }
 }

@@ -2,9 +2,9 @@
 
 use kv_store::api::{RequestError, RequestErrorKind, Response};
 use kv_store::auth::{
-    Action, Attributed, AuthRequest, AuthResponse, AuthStatus, Change, ChangeError, Denial, Identity, Keys, Password,
-    Permission, Token,
+    AuthRequest, AuthResponse, AuthStatus, Change, ChangeError, Denial, Identity, Keys, Password, Permission, Token,
 };
+use kv_store::protocol::{AnyEnvelope, AnyWrite, LogEntry};
 use kv_store::{Envelope, Limits, Principal, Refusal, Stamp};
 
 use crate::auth::{hash, prefix};
@@ -30,12 +30,13 @@ fn users_and_roles() {
 
 fn entries(golden: &mut Golden, sender: Identity) {
     let (user, role) = (|| "u".to_owned(), || "r".to_owned());
-    let change = |change| Action::Change(header(1, 2), Box::new(change));
+    let change = |change| LogEntry::ChangeUsers { sender, session: header(1, 2), change: Box::new(change) };
     let grant = |permission, keys| change(Change::GrantPermission { role: role(), keys, permission });
-    let write = Envelope { session: header(1, 2), principal: Principal::nobody(), command: set("k", "v") };
-    for (name, action) in [
-        ("write", Action::Write(write)),
-        ("initialize", Action::Initialize(hash(1))),
+    let envelope =
+        AnyEnvelope { session: header(1, 2), principal: Principal::nobody(), write: AnyWrite::Plain(set("k", "v")) };
+    for (name, entry) in [
+        ("write", LogEntry::Write { sender: Some(sender), envelope }),
+        ("initialize", LogEntry::InitialRoot { sender, hash: hash(1) }),
         ("enable", change(Change::Enable { password: Some(hash(1)) })),
         ("disable", change(Change::Disable)),
         ("add_user", change(Change::AddUser { user: user(), password: None })),
@@ -50,10 +51,9 @@ fn entries(golden: &mut Golden, sender: Identity) {
         ("grant_range", grant(Permission::ReadWrite, Keys::Range { from: bytes("a"), to: Some(bytes("b")) })),
         ("revoke_permission", change(Change::RevokePermission { role: role(), keys: prefix("p") })),
     ] {
-        let entry = Attributed::new(sender, action);
         let fixture = golden.check_bytes(name, &entry.encode());
-        assert_eq!(Attributed::may_change_auth(&fixture), name != "write");
-        assert_eq!(Attributed::decode(&fixture), Some(Ok(entry)));
+        assert_eq!(LogEntry::may_change_users(&fixture), name != "write");
+        assert_eq!(LogEntry::decode(&fixture), Ok(entry));
     }
     golden.check("owner", &Identity::OWNER);
     // The last one is in `golden_ops`.
@@ -109,7 +109,7 @@ fn refusals(golden: &mut Golden) {
     for (name, kind) in [("denied", RequestErrorKind::Denied), ("unauthenticated", RequestErrorKind::Unauthenticated)] {
         let (error, payload) = RequestError { kind, message: "no".into(), maybe_applied: false }.to_wire();
         assert_eq!(error.kind, RequestErrorKind::Invalid, "what older clients see");
-        let header = postcard::to_allocvec(&Response { id: 1, leader: None, body: Err(error) }).unwrap();
+        let header = postcard::to_vec(&Response { id: 1, leader: None, body: Err(error) }).unwrap();
         assert_eq!(
             Response::decode(&header, &golden.check_bytes(name, &payload)).unwrap().body.unwrap_err().kind,
             kind

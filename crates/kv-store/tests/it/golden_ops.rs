@@ -1,11 +1,12 @@
 //! The formats of operations, byte for byte, by the rules of `golden`.
 
 use kv_store::api::{Consistency, RequestError, RequestErrorKind};
-use kv_store::auth::{Action, Attributed, Change, Identity};
+use kv_store::auth::{Change, Identity};
 use kv_store::ops::{
-    Compare, Condition, Get, KeyChange, KeyValue, LeaseEnd, LeasePage, OPS_LEVEL, Op, OpEnvelope, OpRequest, OpResult,
-    Page, Put, PutLease, Read, Txn, WatchPush, Write,
+    Compare, Condition, Get, KeyChange, KeyValue, LeaseEnd, LeasePage, OPS_LEVEL, Op, OpRequest, OpResult, Page, Put,
+    PutLease, Read, Txn, WatchPush, Write,
 };
+use kv_store::protocol::{AnyEnvelope, AnyWrite, LogEntry};
 use kv_store::{
     ClusterCommand, Command, Envelope, Keys, LeaseInfo, Limits, Principal, Refusal, Relation, Reply, Revision, Test,
 };
@@ -39,7 +40,10 @@ fn entries(golden: &mut Golden) {
     let of_lease = Compare { keys: range(), condition: Condition::Lease(Relation::Less, Some(lease(300))) };
     let compares = vec![Compare::new(prefix("p"), Test::Absent), of_lease];
     let txn = Txn { compares, then: vec![all_of([put("k", "v")])], otherwise: vec![get(Keys::Key(bytes("k")))] };
-    let sealed = |write| OpEnvelope { session: header(1, 2), principal: Principal::new(bytes("u")).unwrap(), write };
+    let sealed = |sender, write| {
+        let (principal, write) = (Principal::new(bytes("u")).unwrap(), AnyWrite::Model(write));
+        LogEntry::Write { sender, envelope: AnyEnvelope { session: header(1, 2), principal, write } }
+    };
     for (name, write) in [
         ("get", Write::Op(Op::Get(Get { keys: range(), limit: 300, keys_only: false, count: true }))),
         ("put", Write::Op(put("k", "v"))),
@@ -53,19 +57,19 @@ fn entries(golden: &mut Golden) {
         ("grant_chosen", Write::GrantLease { id: Some(lease(5)), ttl_ms: 300 }),
         ("compact", Write::Compact(Revision(300))),
     ] {
-        let envelope = sealed(write);
+        let envelope = sealed(None, write);
         let fixture = golden.check_bytes(name, &envelope.encode());
-        assert!(Envelope::decode(&fixture).is_err(), "servers without operations reject it");
-        assert_eq!(OpEnvelope::decode(&fixture), Some(Ok(envelope)));
+        assert!(Envelope::decode(&fixture).is_err(), "it is no plain command");
+        assert_eq!(LogEntry::decode(&fixture), Ok(envelope));
     }
-    for (name, action) in [
-        ("attributed", Action::Op(sealed(Write::Op(put("k", "v"))))),
-        ("enable_existing", Action::Change(header(1, 2), Box::new(Change::EnableExisting))),
+    let (sender, change) = (Identity::OWNER, Box::new(Change::EnableExisting));
+    for (name, entry) in [
+        ("attributed", sealed(Some(sender), Write::Op(put("k", "v")))),
+        ("enable_existing", LogEntry::ChangeUsers { sender, session: header(1, 2), change }),
     ] {
-        let entry = Attributed::new(Identity::OWNER, action);
         let fixture = golden.check_bytes(name, &entry.encode());
-        assert_eq!(Attributed::may_change_auth(&fixture), name != "attributed");
-        assert_eq!(Attributed::decode(&fixture), Some(Ok(entry)));
+        assert_eq!(LogEntry::may_change_users(&fixture), name != "attributed");
+        assert_eq!(LogEntry::decode(&fixture), Ok(entry));
     }
     assert_variants::<PutLease>(4);
     assert_variants::<Condition>(2);
@@ -81,7 +85,7 @@ fn requests(golden: &mut Golden) {
         ("progress", OpRequest::Progress),
     ] {
         let fixture = golden.check_bytes(name, &request.to_payload());
-        assert!(Envelope::decode(&fixture).is_err(), "servers without operations reject it");
+        assert!(Envelope::decode(&fixture).is_err(), "it is no plain command");
         assert_eq!(OpRequest::from_payload(&fixture), Some(Ok(request)));
     }
 }

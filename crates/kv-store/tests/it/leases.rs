@@ -227,7 +227,7 @@ fn details_contain_expiries_and_keys_of_leases() {
 fn a_read_reports_the_time_that_is_left_now_and_not_at_the_last_entry() {
     let mut shop = Shop::new();
     shop.at(4 * MS, put("own", LeaseChoice::Own { ttl_ms: 20 })).unwrap();
-    let read = AnyRead::V1 { query: Query::Get { key: bytes("own") }, details: true };
+    let read = AnyRead::Plain { query: Query::Get { key: bytes("own") }, details: true };
     let expiries = |now| Details::from_payload(&shop.store.respond(&read, Stamp(now)).payload).unwrap().expiries;
     assert_eq!(expiries(9 * MS), [Some(Expiry::new(15, None))]);
     assert_eq!(expiries(0), [Some(Expiry::new(20, None))], "the clock of a follower may lag");

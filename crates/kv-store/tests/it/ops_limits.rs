@@ -2,9 +2,10 @@
 
 use bytes::Bytes;
 use kv_store::ops::{
-    Get, MAX_OP_DEPTH, MAX_OP_PARTS, MAX_OP_TTL_MS, MAX_PUT_BYTES, Op, OpEnvelope, OpRequest, OpResult, Page, Put,
-    PutLease, Read, Write,
+    Get, MAX_OP_DEPTH, MAX_OP_PARTS, MAX_OP_TTL_MS, MAX_PUT_BYTES, Op, OpRequest, OpResult, Page, Put, PutLease, Read,
+    Write,
 };
+use kv_store::protocol::LogEntry;
 use kv_store::protocol::{MAX_LARGE_OP_DEPTH, MAX_LARGE_OP_PARTS};
 use kv_store::{
     COMPACTED_KEYS_PER_COMMAND, Effect, Keys, MAX_ENVELOPE_BYTES, MAX_KEY_BYTES, MAX_KEYS_LOOKED_AT,
@@ -163,7 +164,7 @@ proptest! {
         let (mut shop, empty) = (Shop::of_any_size(), seal(all_of([])));
         for length in 0..=body.len() {
             let entry = Bytes::from([&empty[..empty.len() - 5], &body[..length]].concat());
-            let is_unreadable = OpEnvelope::decode(&entry).unwrap().is_err();
+            let is_unreadable = LogEntry::decode(&entry).is_err();
             prop_assert_eq!(shop.entry(1, &entry) == Err(Refusal::Unreadable), is_unreadable);
             if let Some(Ok(OpRequest::Read(read, _))) = OpRequest::from_payload(&[&[0x81], &body[..length]].concat().into()) {
                 let _ = shop.read(&read);

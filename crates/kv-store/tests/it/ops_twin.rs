@@ -75,7 +75,7 @@ impl Twin {
         })
     }
 
-    /// A command of the first release. Other tests have its effect.
+    /// A plain command. Other tests have its effect.
     pub(crate) fn command(&mut self, command: &Command) -> Result<(), Refusal> {
         self.atomically(|twin| {
             match *command {

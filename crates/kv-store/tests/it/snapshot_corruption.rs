@@ -408,7 +408,7 @@ fn corrupt_session_is_named_in_the_error() {
     check(&Damage::ReplyOrder { sequence: 1 }, |parts| set(parts, 0, 1, 2));
     check(&Damage::ReplyOrder { sequence: 2 }, |parts| parts.tables[1].2[0].1 = vec![0, 0x84, 0, 0, 1]);
     check(&Damage::ReplyOrder { sequence: 2 }, |parts| parts.tables[1].2[0].1.push(0));
-    check(&Damage::Reply(postcard::Error::DeserializeUnexpectedEnd), |parts| parts.tables[1].2[0].1.truncate(3));
+    check(&Damage::Reply(kv_store::protocol::Unreadable), |parts| parts.tables[1].2[0].1.truncate(3));
     check(&Damage::ReplySize { size_bytes: 2 * 1024 * 1024 + 1 }, |parts| {
         parts.tables[1].2[0].1 = vec![0; 2 * 1024 * 1024 + 1];
     });

@@ -9,7 +9,7 @@ const MEMBERS: &str = r#"{"members":{"1":[{"disk":7,"address":"a:1"},"Voter"]},"
 /// Also in a format that does not describe itself.
 fn assert_survives<T: Serialize + DeserializeOwned>(json: &str) {
     let value: T = serde_json::from_str(json).unwrap();
-    let copy: T = postcard::from_bytes(&postcard::to_allocvec(&value).unwrap()).unwrap();
+    let copy: T = postcard::from_bytes(&postcard::to_vec(&value).unwrap()).unwrap();
 
     assert_eq!(serde_json::to_string(&copy).unwrap(), json);
 }

@@ -142,28 +142,28 @@ mod tests {
     #[test]
     fn missing_fields_have_defaults_and_later_ones_are_ignored() {
         let whole = Announcement::of_level(300).with_to_disk(Some(7)).with_raise_to(Some(2));
-        let bytes = postcard::to_allocvec(&whole).unwrap();
+        let bytes = postcard::to_vec(&whole).unwrap();
         assert_eq!(bytes, [0xAC, 0x02, 1, 7, 1, 2]);
         assert_eq!(Announcement::read(&[]), Announcement::default(), "the first release");
         assert_eq!(Announcement::read(&bytes[..2]), Announcement::of_level(300));
         assert_eq!(Announcement::read(&[&bytes[..], b"later"].concat()), whole);
         let open = Announcement { accepts_plaintext: true, ..whole };
-        assert_eq!(postcard::to_allocvec(&open).unwrap(), [0xAC, 0x02, 1, 7, 1, 2, 1]);
+        assert_eq!(postcard::to_vec(&open).unwrap(), [0xAC, 0x02, 1, 7, 1, 2, 1]);
         assert_eq!(Announcement::read(&[0xAC, 0x02, 1, 7, 1, 2, 1]), open);
         let preferred = Announcement { leader_priority: Some(9), ..whole };
-        assert_eq!(postcard::to_allocvec(&preferred).unwrap(), [0xAC, 0x02, 1, 7, 1, 2, 0, 1, 9]);
+        assert_eq!(postcard::to_vec(&preferred).unwrap(), [0xAC, 0x02, 1, 7, 1, 2, 0, 1, 9]);
         assert_eq!(Announcement::read(&[0xAC, 0x02, 1, 7, 1, 2, 0, 1, 9]), preferred);
         let inviting = Announcement { is_invitation: true, ..whole };
-        assert_eq!(postcard::to_allocvec(&inviting).unwrap(), [0xAC, 0x02, 1, 7, 1, 2, 0, 0, 1]);
+        assert_eq!(postcard::to_vec(&inviting).unwrap(), [0xAC, 0x02, 1, 7, 1, 2, 0, 0, 1]);
         assert_eq!(Announcement::read(&[0xAC, 0x02, 1, 7, 1, 2, 0, 0, 1]), inviting);
         let versioned = Announcement { link_version: 1, ..whole };
-        assert_eq!(postcard::to_allocvec(&versioned).unwrap(), [0xAC, 0x02, 1, 7, 1, 2, 0, 0, 0, 1]);
+        assert_eq!(postcard::to_vec(&versioned).unwrap(), [0xAC, 0x02, 1, 7, 1, 2, 0, 0, 0, 1]);
         assert_eq!(Announcement::read(&[0xAC, 0x02, 1, 7, 1, 2, 0, 0, 0, 1]), versioned);
 
         let promises = Promises { incarnation: 2, term: 3, vote: Some(4), stored: (3, 5) };
         let witnessing = Announcement { process: Some(9), promises, ..versioned };
         let bytes = [0xAC, 0x02, 1, 7, 1, 2, 0, 0, 0, 1, 1, 9, 2, 3, 1, 4, 3, 5];
-        assert_eq!(postcard::to_allocvec(&witnessing).unwrap(), bytes);
+        assert_eq!(postcard::to_vec(&witnessing).unwrap(), bytes);
         assert_eq!(Announcement::read(&bytes), witnessing);
     }
 

@@ -109,7 +109,7 @@ pub enum HandshakeError {
     UnexpectedKind(FrameKind),
     /// The frame could not be decoded.
     #[error("its handshake is invalid: {0}")]
-    Malformed(#[from] postcard::Error),
+    Malformed(#[from] crate::UnreadableFields),
     /// A rejection for a reason that a later version has added.
     #[error("it rejected the connection for a reason unknown to this version; see its log")]
     UnknownRefusal,

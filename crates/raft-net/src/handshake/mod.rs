@@ -22,6 +22,7 @@ use tokio_util::codec::{Framed, FramedParts};
 pub use self::announcement::{Announcement, Promises};
 pub use self::error::{AcceptError, ConnectError, HandshakeError, OtherProtocol};
 pub use self::message::{HandshakeRefusal, Hello, LinkKind, PROTOCOL_VERSIONS, PeerHello, Role, VersionRange, Welcome};
+use crate::UnreadableFields;
 use crate::frame::{Frame, FrameCodec, FrameKind};
 #[cfg(unix)]
 use crate::{socket, stream::Stream};
@@ -98,7 +99,8 @@ async fn exchange<S: AsyncRead + AsyncWrite + Unpin>(
     };
     match answer.kind {
         FrameKind::Welcome => {
-            let (welcome, rest) = postcard::take_from_bytes::<Welcome>(&answer.header)?;
+            let (welcome, rest) =
+                postcard::take_from_bytes::<Welcome>(&answer.header).map_err(UnreadableFields::from)?;
             if !(hello.versions.min..=hello.versions.max).contains(&welcome.version) {
                 return Err(HandshakeError::VersionNotOffered(welcome.version).into());
             }
@@ -196,11 +198,12 @@ async fn respond(
         return Err(HandshakeError::UnexpectedKind(frame.kind).into());
     }
     // First and alone, as this version may not be able to decode the rest.
-    let theirs: VersionRange = postcard::take_from_bytes(&frame.header).map_err(HandshakeError::Malformed)?.0;
+    let theirs: VersionRange = frame.fields().map_err(HandshakeError::Malformed)?;
     let Some(version) = PROTOCOL_VERSIONS.newest_common(theirs) else {
         return Err(AcceptError::Refused(HandshakeRefusal::VersionUnsupported { ours: PROTOCOL_VERSIONS, theirs }));
     };
-    let (hello, rest) = postcard::take_from_bytes::<Hello>(&frame.header).map_err(HandshakeError::Malformed)?;
+    let (hello, rest) =
+        postcard::take_from_bytes::<Hello>(&frame.header).map_err(|error| HandshakeError::Malformed(error.into()))?;
     let announced = Announcement::read(rest);
     let (welcome, announcement) = decide(&hello, &announced).map_err(AcceptError::Refused)?;
     write_frame(stream, &announcement.frame_with(FrameKind::Welcome, &Welcome { version, ..welcome })).await?;

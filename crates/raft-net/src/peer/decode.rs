@@ -35,7 +35,7 @@ pub enum DecodeError {
     UnknownGroup(u32),
     /// The header could not be decoded.
     #[error("invalid header: {0}")]
-    Header(#[from] postcard::Error),
+    Header(#[from] crate::UnreadableFields),
     /// The message has too many entries.
     #[error("more than {MAX_ENTRIES} entries")]
     TooManyEntries,
@@ -119,7 +119,8 @@ pub fn decode(frame: &Frame) -> Result<Message, DecodeError> {
         return Err(DecodeError::UnknownGroup(frame.group));
     }
 
-    let (WireMessage { term, body }, rest) = postcard::take_from_bytes(&frame.header)?;
+    let (WireMessage { term, body }, rest) =
+        postcard::take_from_bytes(&frame.header).map_err(crate::UnreadableFields::from)?;
     if !rest.is_empty() {
         return Err(DecodeError::TrailingHeaderBytes { size_bytes: rest.len() });
     }

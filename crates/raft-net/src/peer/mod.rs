@@ -13,8 +13,6 @@ mod silence;
 mod transport;
 mod wire;
 
-#[allow(deprecated, reason = "it is for earlier programs")]
-pub use crate::former_names::SendRefused;
 pub use config::{AnnouncementCheck, LinkAnnouncements, LinkConfig, LinkEvent, LinkOptions, WelcomeCheck};
 pub use decode::{DecodeError, decode};
 pub use encode::{encode, link_of};

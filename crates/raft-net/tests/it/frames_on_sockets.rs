@@ -1,5 +1,7 @@
 //! Frames on real connections: in pieces, or many in one write.
 
+use std::assert_matches;
+
 use raft_net::{FrameError, PREFIX_BYTES};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
@@ -61,7 +63,7 @@ async fn the_largest_frame_arrives_and_a_larger_one_does_not() {
         if excess == 0 {
             assert_eq!(read.unwrap().unwrap().size_bytes(), LIMIT_BYTES);
         } else {
-            assert!(matches!(read, Err(FrameError::TooLarge { limit_bytes: LIMIT_BYTES, .. })), "{read:?}");
+            assert_matches!(read, Err(FrameError::TooLarge { limit_bytes: LIMIT_BYTES, .. }));
         }
     }
 }

@@ -44,7 +44,7 @@ impl Golden {
     where
         T: Serialize + DeserializeOwned + PartialEq + std::fmt::Debug,
     {
-        let header = postcard::to_allocvec(fields).unwrap().into();
+        let header = postcard::to_vec(fields).unwrap().into();
         let frame = self.check(name, &Frame { kind, group: 0, header, payload: BytesMut::new().freeze() });
         assert_eq!(postcard::from_bytes::<T>(&frame.header).as_ref(), Ok(fields), "{name}");
     }

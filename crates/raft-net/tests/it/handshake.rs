@@ -1,5 +1,6 @@
 //! The normal handshake, and its limits in time and size.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use raft_net::{
@@ -15,7 +16,7 @@ use crate::support::{
 
 /// A client's Hello, as bytes.
 pub(crate) fn greeting() -> Vec<u8> {
-    let header = postcard::to_allocvec(&client_hello()).unwrap();
+    let header = postcard::to_vec(&client_hello()).unwrap();
     let mut hello = frame(&header, b"");
     hello.kind = FrameKind::Hello;
     [&MAGIC[..], &encoded(&hello)].concat()
@@ -136,7 +137,7 @@ async fn a_slow_dialer_times_out() {
     tokio::select! {
         () = drip => {}
         accepted = accept(stream, &SHORT, |_| Ok(welcome(1))) => {
-            assert!(matches!(accepted, Err(AcceptError::Timeout(_))), "{accepted:?}");
+            assert_matches!(accepted, Err(AcceptError::Timeout(_)));
         }
     }
 }

@@ -117,7 +117,7 @@ async fn an_unsupported_version_is_rejected_whatever_follows() {
 #[tokio::test]
 async fn fields_of_later_versions_are_ignored() {
     let newer = Hello { versions: VersionRange { min: 1, max: 2 }, ..client_hello() };
-    let mut header = postcard::to_allocvec(&newer).unwrap();
+    let mut header = postcard::to_vec(&newer).unwrap();
     header.extend(b"a new field");
     let mut hello = frame(&header, b"");
     hello.kind = FrameKind::Hello;
@@ -247,7 +247,7 @@ async fn invalid_responses_are_errors() {
     let cut_short = dial_into(&answer(FrameKind::Welcome, &[1])).await;
     assert!(matches!(cut_short, HandshakeError::Malformed(_)), "{cut_short}");
     let later = raft_net::Welcome { version: 2, ..welcome(1) };
-    let error = dial_into(&answer(FrameKind::Welcome, &postcard::to_allocvec(&later).unwrap())).await;
+    let error = dial_into(&answer(FrameKind::Welcome, &postcard::to_vec(&later).unwrap())).await;
     assert!(matches!(error, HandshakeError::VersionNotOffered(2)), "{error}");
     let unknown = u8::try_from(refusals().len()).unwrap();
     let error = dial_into(&answer(FrameKind::Refused, &[unknown, 1, 2])).await;

@@ -114,7 +114,7 @@ fn commands_must_match_the_payload() {
 
 /// A number in postcard's encoding.
 fn varint(number: u64) -> Vec<u8> {
-    postcard::to_allocvec(&number).unwrap()
+    postcard::to_vec(&number).unwrap()
 }
 
 #[test]
@@ -122,7 +122,7 @@ fn lists_beyond_their_limit() {
     // Claimed lengths without data allocate nothing.
     for claim in [1, 1 << 18, u64::from(u32::MAX), u64::MAX] {
         let header = [&APPEND[..], &varint(claim)].concat();
-        let expected = DecodeError::Header(postcard::Error::DeserializeUnexpectedEnd);
+        let expected = DecodeError::Header(raft_net::UnreadableFields);
         assert_eq!(decode(&raw(&header, b"")), Err(expected), "a claim of {claim} entries");
     }
     // At the limit the message is valid. With one more entry it is not, even if it is complete.

@@ -1,5 +1,7 @@
 //! A rejected dialer can read the reason, whatever it has sent, and is then disconnected.
 
+use std::assert_matches;
+
 use bytes::BytesMut;
 use raft_net::{AcceptError, Frame, FrameKind, HandshakeRefusal, Hello, Welcome, accept};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -61,6 +63,6 @@ async fn a_rejected_dialer_cannot_send_without_limit() {
         true
     };
     let (was_all_taken, accepted) = tokio::join!(talk, accept(stream, &LIMITS, refuse));
-    assert!(matches!(accepted, Err(AcceptError::Refused(REFUSAL))), "{accepted:?}");
+    assert_matches!(accepted, Err(AcceptError::Refused(REFUSAL)));
     assert!(!was_all_taken, "{OFFERED_BYTES} bytes were read from somebody refused");
 }

@@ -39,7 +39,7 @@ async fn get(State(raft): Raft, Path(key): Path<String>) -> Response {
 }
 
 async fn write(State(raft): Raft, command: Command) -> Response {
-    let command = postcard::to_allocvec(&command).map_err(unavailable)?;
+    let command = postcard::to_vec(&command).map_err(unavailable)?;
     raft.propose(command.into(), TIMEOUT).await.map_err(|failure| match failure.maybe_applied() {
         // The client must not simply send it again.
         true => (StatusCode::GATEWAY_TIMEOUT, format!("{failure}\n")),

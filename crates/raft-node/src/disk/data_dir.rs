@@ -95,7 +95,14 @@ impl<D: Disk + Clone, M: StateMachine> DataDir<D, M> {
             let state = read_state(&machine, disk, &storage, &mut snapshots, latest);
             let resumption = match (state, latest) {
                 (Ok(State::Initial), _) => None,
-                (Ok(State::Restored(restored)), _) => {
+                (Ok(State::Restored(mut restored)), latest) => {
+                    if restored.typed().is_some_and(|typed| typed.doubtful_field().is_some()) {
+                        raft_storage::set_aside(
+                            disk.clone(),
+                            latest.map(|latest| latest.last).unwrap_or_default(),
+                            &storage.notices(),
+                        )?;
+                    }
                     replace_by_restored(&mut machine, restored);
                     None
                 }
@@ -118,9 +125,6 @@ impl<D: Disk + Clone, M: StateMachine> DataDir<D, M> {
             };
 
             recovered.damage = damage;
-            if !M::may_return_to_first_release() {
-                storage.align_batches();
-            }
             if let Some(level) = M::level_of_reused_segments() {
                 storage.reuse_segments_from(level);
             }

@@ -13,8 +13,8 @@ use crate::machine::durable::machine::Mark;
 /// A job for the log's thread. Jobs are done in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DiskJob {
-    /// Write hard state and entries of the protocol.
-    Write(Write),
+    /// Write hard state and entries of the protocol. The vote in that hard state is for this disk.
+    Write(Write, Option<DiskId>),
     /// Store the formation record of the cluster.
     Formation(Formation),
     /// Compact the log: a snapshot on disk covers its beginning.
@@ -31,21 +31,6 @@ pub enum DiskJob {
     },
     /// Read the small files again and repair them.
     CheckSmallFiles,
-}
-
-/// A [`DiskJob`], and what the released [`Write`] has no field for.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct LogJob {
-    /// The job.
-    pub job: DiskJob,
-    /// The disk that the vote in its hard state is for.
-    pub voted_disk: Option<DiskId>,
-}
-
-impl From<DiskJob> for LogJob {
-    fn from(job: DiskJob) -> Self {
-        Self { job, voted_disk: None }
-    }
 }
 
 /// The result of a disk job, or a change of the disk's state.

@@ -5,12 +5,12 @@ use std::collections::VecDeque;
 use raft_core::{DiskId, Write};
 use raft_storage::{Disk, FileCheck, Storage, WriteError};
 
-use crate::disk::jobs::{DiskCompletion, DiskJob, LogJob};
+use crate::disk::jobs::{DiskCompletion, DiskJob};
 
 /// The jobs of one disk. Jobs that find no space wait here, in order, and hold up only the jobs behind them.
 #[derive(Debug)]
 pub struct DiskQueue {
-    waiting: VecDeque<LogJob>,
+    waiting: VecDeque<DiskJob>,
     is_full: bool,
     /// Why the disk became full, until the caller takes it.
     space_error: Option<String>,
@@ -45,11 +45,10 @@ impl DiskQueue {
     ///
     /// # Errors
     /// If the disk fails. Completed jobs are not reported either: the server must stop at once.
-    #[doc(hidden)]
     pub fn run<D: Disk>(
         &mut self,
         storage: &mut Storage<D>,
-        jobs: Vec<LogJob>,
+        jobs: Vec<DiskJob>,
     ) -> Result<Vec<DiskCompletion>, WriteError> {
         let is_blocked = !self.waiting.is_empty();
         self.waiting.extend(jobs);
@@ -68,7 +67,7 @@ impl DiskQueue {
     /// Retries the jobs that wait for space, then recreates the ballast file.
     ///
     /// # Errors
-    /// Like [`DiskQueue::run_jobs`].
+    /// Like [`DiskQueue::run`].
     pub fn retry<D: Disk>(&mut self, storage: &mut Storage<D>) -> Result<Vec<DiskCompletion>, WriteError> {
         let mut done = Vec::new();
         self.work(storage, &mut done)?;
@@ -85,7 +84,7 @@ impl DiskQueue {
     /// Marks the log as idle, in a quiet moment or at the end: see [`Storage::mark_idle`].
     ///
     /// # Errors
-    /// Like [`DiskQueue::run_jobs`].
+    /// Like [`DiskQueue::run`].
     pub fn mark_idle<D: Disk>(&mut self, storage: &mut Storage<D>) -> Result<Vec<DiskCompletion>, WriteError> {
         let mut done = Vec::new();
         storage.mark_idle()?;
@@ -96,7 +95,7 @@ impl DiskQueue {
     /// Checks the directory: see [`Storage::check_files`]. Writing files again may fill the disk, which is reported in `done`.
     ///
     /// # Errors
-    /// Like [`DiskQueue::run_jobs`].
+    /// Like [`DiskQueue::run`].
     #[doc(hidden)]
     pub fn check_files<D: Disk>(
         &mut self,
@@ -126,13 +125,13 @@ impl DiskQueue {
         storage: &mut Storage<D>,
         done: &mut Vec<DiskCompletion>,
     ) -> Result<(), WriteError> {
-        while let Some(LogJob { job, voted_disk }) = self.waiting.pop_front() {
+        while let Some(job) = self.waiting.pop_front() {
             match job {
-                DiskJob::Write(write) => self.append(storage, write, voted_disk, done)?,
+                DiskJob::Write(write, voted_disk) => self.append(storage, write, voted_disk, done)?,
                 DiskJob::Formation(formation) => match storage.write_formation(formation.clone()) {
                     Ok(()) => done.push(DiskCompletion::FormationSynced),
                     Err(error) => {
-                        self.waiting.push_front(DiskJob::Formation(formation).into());
+                        self.waiting.push_front(DiskJob::Formation(formation));
                         return Err(error);
                     }
                 },
@@ -164,8 +163,8 @@ impl DiskQueue {
     ) -> Result<(), WriteError> {
         let mut number = first.number;
         let mut batch = vec![first];
-        let is_write = |next: &mut LogJob| matches!(next.job, DiskJob::Write(_));
-        while let Some(LogJob { job: DiskJob::Write(write), voted_disk: disk }) = self.waiting.pop_front_if(is_write) {
+        let is_write = |next: &mut DiskJob| matches!(next, DiskJob::Write(..));
+        while let Some(DiskJob::Write(write, disk)) = self.waiting.pop_front_if(is_write) {
             // Only the last hard state of a batch is written.
             if write.hard_state.is_some() {
                 voted_disk = disk;
@@ -180,7 +179,7 @@ impl DiskQueue {
             done.push(DiskCompletion::Persisted(number));
         } else {
             for write in batch.into_iter().rev() {
-                self.waiting.push_front(LogJob { job: DiskJob::Write(write), voted_disk });
+                self.waiting.push_front(DiskJob::Write(write, voted_disk));
             }
         }
         appended
@@ -190,12 +189,14 @@ impl DiskQueue {
     /// what it discards.
     fn compact<D: Disk>(&mut self, storage: &mut Storage<D>) -> Result<(), WriteError> {
         let mut through = None;
-        self.waiting.retain(|waiting| match &waiting.job {
+        self.waiting.retain(|waiting| match waiting {
             DiskJob::Compact { through: index } => {
                 through = through.max(Some(*index));
                 false
             }
-            DiskJob::Write(_) | DiskJob::Formation(_) | DiskJob::RewriteLog { .. } | DiskJob::CheckSmallFiles => true,
+            DiskJob::Write(_, _) | DiskJob::Formation(_) | DiskJob::RewriteLog { .. } | DiskJob::CheckSmallFiles => {
+                true
+            }
         });
 
         through.map_or(Ok(()), |through| storage.compact(through))

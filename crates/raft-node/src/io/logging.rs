@@ -111,6 +111,7 @@ const fn is_warning(event: &NodeEvent) -> bool {
         | NodeEvent::StateLost { .. }
         | NodeEvent::FieldDropped { .. }
         | NodeEvent::VersionsDiffer { .. }
+        | NodeEvent::FieldsDiffer { .. }
         | NodeEvent::StateChanges { .. }
         | NodeEvent::LeaderLags { .. }
         | NodeEvent::CannotServe(_)
@@ -125,7 +126,7 @@ const fn is_warning(event: &NodeEvent) -> bool {
         | NodeEvent::FileLost { .. }
         | NodeEvent::FilesForbidden { .. }
         | NodeEvent::DiskOutdated { .. }
-        | NodeEvent::PeerOutdated { .. }
+        | NodeEvent::PeerTooOld { .. }
         | NodeEvent::Forked { .. }
         | NodeEvent::ClusterCopied { .. }
         | NodeEvent::FilesSetAside { .. }

@@ -9,6 +9,5 @@ pub(crate) mod os_random;
 pub(crate) mod remote;
 #[cfg(unix)]
 pub(crate) mod startup;
-mod subscriptions;
 #[cfg(unix)]
 mod threads;

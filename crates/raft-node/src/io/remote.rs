@@ -9,9 +9,9 @@ use raft_core::{LogIndex, LogPosition, NodeId};
 use tokio::sync::{mpsc, oneshot, watch};
 
 use super::monotonic_clock::MonotonicClock;
-use super::subscriptions::Subscriptions;
 use crate::machine::StateMachine;
 use crate::messages::answer::{Failure, Leadership};
+use crate::observe::event::NodeEvent;
 use crate::observe::metrics::Metrics;
 use crate::replica::{Replica, Request};
 use crate::server::service::Service;
@@ -50,7 +50,7 @@ pub(crate) struct Remote<M: StateMachine, S: Service<M>> {
     pub(crate) id: NodeId,
     pub(crate) data_dir: Arc<Path>,
     pub(crate) requests: mpsc::Sender<HandleRequest<M, S>>,
-    pub(crate) events: Subscriptions,
+    pub(crate) events: tokio::sync::broadcast::WeakSender<NodeEvent>,
     /// The leader known to the node.
     pub(crate) leader: watch::Receiver<Option<Leadership>>,
     pub(crate) applied: watch::Receiver<LogIndex>,

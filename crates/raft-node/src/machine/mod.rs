@@ -5,10 +5,13 @@ pub(crate) mod any_typed;
 pub(crate) mod committed;
 pub(crate) mod durable;
 pub(crate) mod feature_levels;
+pub(crate) mod field_sums;
 pub(crate) mod label;
 pub(crate) mod panics;
+mod printable;
 pub(crate) mod small;
 pub(crate) mod typed;
+pub(crate) mod unchecked;
 
 use std::io;
 
@@ -157,13 +160,6 @@ pub trait StateMachine: Send + Sized + 'static {
     #[doc(hidden)]
     fn subjects(_command: &Bytes) -> Vec<u64> {
         Vec::new()
-    }
-
-    /// Whether its clusters can go back to version 0.1.0 of this crate while they are at feature level 0. Their log then has
-    /// the format of that version, which is less safe (ADR 0029).
-    #[doc(hidden)]
-    fn may_return_to_first_release() -> bool {
-        false
     }
 
     /// The feature level from which its log reuses the files of compacted segments. Versions up to 0.1.5 of this crate cannot

@@ -1,37 +1,19 @@
 //! The messages between nodes beside those of the protocol: formation, forwarded requests, membership, state comparison
-//! and log repair.
+//! and log repair. `peer_frames` encodes them.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use bytes::Bytes;
-use raft_core::{
-    Body, ClusterId, Configuration, DiskId, Entry, LogIndex, LogPosition, MAX_ADDRESS_BYTES, Member, Message, NodeId,
-    Payload, Term,
-};
-use raft_net::{Frame, FrameKind, LinkKind};
+use raft_core::{ClusterId, Configuration, DiskId, Entry, LogIndex, LogPosition, Member, Message, NodeId, Term};
+use raft_net::{LinkKind, Promises};
 use serde::{Deserialize, Serialize};
 
-use crate::messages::answer::{Failure, Leadership, MAX_COMMAND_BYTES};
+use crate::machine::field_sums::FieldSums;
+use crate::messages::answer::{Failure, Leadership};
 
-/// The maximum size of a node message's header: a formation record of 64 members with the longest host names.
-pub(crate) const MAX_HEADER_BYTES: usize = 32 << 10;
-
-/// The maximum size of a frame from a peer.
-pub(crate) const MAX_PEER_FRAME_BYTES: usize = 8 << 20;
-
-/// From this version of the links on, a follower keeps the chunks of a snapshot that arrive while it stores an earlier one.
-pub(crate) const STREAMED_CHUNKS_VERSION: u32 = 1;
-/// From this version on, a member reports that its state is missing or behind.
-pub(crate) const STATE_REPORTS_VERSION: u32 = 2;
-/// From this version on, a member vets commands, and takes a large reply in parts.
-pub(crate) const EXTENSIONS_VERSION: u32 = 3;
-/// From this version on, a member takes an echo as the answer to its question about a command.
-pub(crate) const ECHO_VERSION: u32 = 4;
-/// The version that this release announces.
-pub(crate) const LINK_VERSION: u32 = ECHO_VERSION;
-
-/// The maximum size of a reason. Ours are far shorter.
-const MAX_REASON_BYTES: usize = 256;
+/// The version of these messages. A peer with a lower one gets no link.
+pub(crate) const LINK_VERSION: u32 = 4;
 
 /// A message between nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -55,6 +37,45 @@ pub enum PeerMessage {
         id: u64,
         /// The state machine's reply, or the reason for the rejection.
         outcome: Result<Bytes, ForwardRefusal>,
+    },
+    /// A part of the reply to a forwarded command, which is too large for one frame.
+    ReplyPart {
+        /// The request's number.
+        id: u64,
+        /// Where in the reply it begins.
+        offset: usize,
+        /// The part.
+        data: Bytes,
+        /// Whether the reply ends with it.
+        is_last: bool,
+    },
+    /// Asks for the next part of such a reply.
+    NextPart {
+        /// The request's number.
+        id: u64,
+        /// Where that part begins.
+        offset: usize,
+    },
+    /// Asks what the receiver's version of the program makes of a typed command.
+    Vet {
+        /// The number of the question.
+        id: u64,
+        /// The command.
+        command: Bytes,
+    },
+    /// The answer to [`PeerMessage::Vet`].
+    Echo {
+        /// The number of the question.
+        id: u64,
+        /// The command as the sender understands it.
+        command: Bytes,
+    },
+    /// The answer if there is no [`PeerMessage::Echo`].
+    Vetted {
+        /// The number of the question.
+        id: u64,
+        /// Why the sender cannot decode the command; `None` if only its echo is too large.
+        objection: Option<String>,
     },
     /// A request for a leadership transfer (§3.10), forwarded by a follower to the leader. A rejection comes as
     /// [`PeerMessage::ForwardReply`].
@@ -84,9 +105,18 @@ pub enum PeerMessage {
     StateHash {
         /// The last entry applied to that state.
         index: LogIndex,
-        /// The hash.
-        hash: u128,
+        /// The hash, if that state has one.
+        hash: Option<u128>,
     },
+    /// Precedes the hash of a typed machine's state, once hashes have differed.
+    FieldHashes {
+        /// The last entry applied to that state.
+        index: LogIndex,
+        /// The hash of each field.
+        fields: FieldSums,
+    },
+    /// The sender's state is missing or behind.
+    StateReport(StateReport),
     /// The sender was elected, and why it campaigned. Sent once; a server that misses it knows the leader, but not the
     /// reason.
     Elected {
@@ -126,6 +156,26 @@ pub enum PeerMessage {
         /// The entries.
         entries: Vec<Entry>,
     },
+    /// What shows a disk that it was rolled back. Sent once a second.
+    LastSeen {
+        /// The term and the index of the last committed entry on the sender's disk.
+        stored: (u64, u64),
+        /// The receiver's disk.
+        to_disk: DiskId,
+        /// What the sender has heard from that.
+        promises: Promises,
+    },
+    /// A message of another release, which is ignored.
+    Unknown,
+}
+
+/// A member's report that its state is missing or behind.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StateReport {
+    /// A committed entry has waited so long to be applied.
+    Behind(Duration),
+    /// The state is quarantined, or being restored.
+    Unusable,
 }
 
 /// How far the formation of a cluster has come at one server. Repeated until all servers have formed.
@@ -220,108 +270,6 @@ impl From<Failure> for ForwardRefusal {
     }
 }
 
-/// The header of a frame of kind [`FrameKind::Node`]. New variants are appended.
-#[derive(Serialize, Deserialize)]
-enum Header {
-    Formation(FormationState),
-    Forward {
-        id: u64,
-        timeout_ms: u32,
-    },
-    ForwardReply {
-        id: u64,
-        refusal: Option<ForwardRefusal>,
-    },
-    Transfer {
-        id: u64,
-        timeout_ms: u32,
-        to: Option<u64>,
-    },
-    Transferred {
-        id: u64,
-        leader: u64,
-        term: u64,
-    },
-    DiskFull,
-    Elected {
-        term: u64,
-        reason: String,
-    },
-    Introduction {
-        address: String,
-        is_newcomer: bool,
-    },
-    Members {
-        members: Vec<(u64, String)>,
-    },
-    NotAdmitted {
-        reason: String,
-    },
-    CompareState {
-        index: u64,
-    },
-    StateHash {
-        index: u64,
-        hash: u128,
-    },
-    WhatIsBefore {
-        term: u64,
-        index: u64,
-    },
-    /// The entries are in the payload, encoded as in AppendEntries, whose header is here.
-    Before {
-        entries_header: Vec<u8>,
-    },
-}
-
-/// Why a frame is not a valid message between nodes.
-#[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum PeerMessageError {
-    /// A protocol message cannot be decoded.
-    #[error("invalid protocol message: {0}")]
-    Raft(#[source] raft_net::peer::DecodeError),
-    /// A node message cannot be decoded.
-    #[error("invalid node message: {0}")]
-    Node(#[source] postcard::Error),
-    /// An entry exceeds the limit of the log. Writing it would stop this server's disk.
-    #[error("entry {0} is larger than {MAX_COMMAND_BYTES} bytes")]
-    EntryTooLarge(LogPosition),
-    /// A header exceeds the limit. Decoded, it could take many times its size.
-    #[error("a header of {size_bytes} bytes exceeds the limit of {MAX_HEADER_BYTES}")]
-    HeaderTooLarge {
-        /// Its size.
-        size_bytes: usize,
-    },
-    /// A reason exceeds the limit.
-    #[error("a reason of {size_bytes} bytes exceeds the limit of {MAX_REASON_BYTES}")]
-    ReasonTooLong {
-        /// Its size.
-        size_bytes: usize,
-    },
-    /// An address exceeds the limit.
-    #[error("an address of {size_bytes} bytes exceeds the limit of {MAX_ADDRESS_BYTES}")]
-    AddressTooLong {
-        /// Its size.
-        size_bytes: usize,
-    },
-    /// A node ID is 0.
-    #[error("invalid node ID 0")]
-    NodeIdZero,
-    /// A message with entries contains another protocol message instead.
-    #[error("expected entries, found another protocol message")]
-    NoEntries,
-    /// Bytes follow the message: those of another version, or noise that happens to parse.
-    #[error("{size_bytes} unexpected bytes after the message")]
-    TrailingBytes {
-        /// Their number.
-        size_bytes: usize,
-    },
-    /// A frame of a kind that is not used between peers.
-    #[error("unexpected frame kind {0:?} on a peer link")]
-    UnexpectedKind(FrameKind),
-}
-
 impl PeerMessage {
     /// The link that carries this message: bulk for entries and commands, control for everything short and urgent.
     #[must_use]
@@ -332,163 +280,28 @@ impl PeerMessage {
             | Self::DiskFull
             | Self::CompareState { .. }
             | Self::StateHash { .. }
+            | Self::FieldHashes { .. }
+            | Self::StateReport(_)
             | Self::Elected { .. }
             | Self::Introduction { .. }
             | Self::Members { .. }
             | Self::WhatIsBefore { .. }
             | Self::NotAdmitted { .. } => LinkKind::Control,
-            Self::Before { .. } => LinkKind::Bulk,
+            Self::Before { .. }
+            | Self::Vet { .. }
+            | Self::Echo { .. }
+            | Self::Vetted { .. }
+            | Self::LastSeen { .. }
+            | Self::Unknown => LinkKind::Bulk,
             // They keep their order with forwarded commands and the responses to them.
-            Self::Forward { .. } | Self::ForwardReply { .. } | Self::Transfer { .. } | Self::Transferred { .. } => {
-                LinkKind::Bulk
-            }
+            Self::Forward { .. }
+            | Self::ForwardReply { .. }
+            | Self::ReplyPart { .. }
+            | Self::NextPart { .. }
+            | Self::Transfer { .. }
+            | Self::Transferred { .. } => LinkKind::Bulk,
         }
     }
-
-    /// Encodes the message.
-    #[must_use]
-    pub fn to_frame(&self) -> Frame {
-        let (header, payload) = match self {
-            Self::Raft(message) => return raft_net::peer::encode(message),
-            Self::Formation(state) => (Header::Formation(state.clone()), Bytes::new()),
-            Self::DiskFull => (Header::DiskFull, Bytes::new()),
-            Self::Forward { id, timeout_ms, command } => {
-                (Header::Forward { id: *id, timeout_ms: *timeout_ms }, command.clone())
-            }
-            Self::Transfer { id, timeout_ms, to } => {
-                (Header::Transfer { id: *id, timeout_ms: *timeout_ms, to: to.map(NodeId::as_u64) }, Bytes::new())
-            }
-            Self::Transferred { id, leadership: Leadership { leader, term } } => {
-                (Header::Transferred { id: *id, leader: leader.as_u64(), term: term.0 }, Bytes::new())
-            }
-            Self::Elected { term, reason } => (Header::Elected { term: term.0, reason: reason.clone() }, Bytes::new()),
-            Self::Introduction { address, is_newcomer } => {
-                (Header::Introduction { address: address.clone(), is_newcomer: *is_newcomer }, Bytes::new())
-            }
-            Self::Members { members } => {
-                let members = members.iter().map(|(id, address)| (id.as_u64(), address.clone())).collect();
-                (Header::Members { members }, Bytes::new())
-            }
-            Self::CompareState { index } => (Header::CompareState { index: index.0 }, Bytes::new()),
-            Self::StateHash { index, hash } => (Header::StateHash { index: index.0, hash: *hash }, Bytes::new()),
-            Self::NotAdmitted { reason } => (Header::NotAdmitted { reason: reason.clone() }, Bytes::new()),
-            Self::WhatIsBefore { position: LogPosition { term, index } } => {
-                (Header::WhatIsBefore { term: term.0, index: index.0 }, Bytes::new())
-            }
-            Self::Before { entries } => {
-                // An AppendEntries numbers its entries from the one before them.
-                let first = entries.first().map(|first| first.position).unwrap_or_default();
-                let prev = LogPosition::new(first.term, first.index.previous());
-                let body = Body::AppendEntries { prev, entries: entries.clone(), commit: LogIndex(0) };
-                let term = entries.last().map_or(Term(0), |last| last.position.term);
-                let Frame { header, payload, .. } = raft_net::peer::encode(&Message { term, body });
-                (Header::Before { entries_header: header.to_vec() }, payload)
-            }
-            Self::ForwardReply { id, outcome } => match outcome {
-                Ok(reply) => (Header::ForwardReply { id: *id, refusal: None }, reply.clone()),
-                Err(refusal) => (Header::ForwardReply { id: *id, refusal: Some(*refusal) }, Bytes::new()),
-            },
-        };
-        Frame::new(FrameKind::Node, &header, payload)
-    }
-
-    /// Decodes a frame of the node's own kind. It must contain nothing else.
-    fn from_node_frame(frame: Frame) -> Result<Self, PeerMessageError> {
-        let (header, rest) = postcard::take_from_bytes(&frame.header).map_err(PeerMessageError::Node)?;
-        let carries_payload = matches!(
-            header,
-            Header::Forward { .. } | Header::ForwardReply { refusal: None, .. } | Header::Before { .. }
-        );
-        let left_over = rest.len() + if carries_payload { 0 } else { frame.payload.len() };
-        if left_over > 0 {
-            return Err(PeerMessageError::TrailingBytes { size_bytes: left_over });
-        }
-        Ok(match header {
-            Header::Formation(state) => Self::Formation(state),
-            Header::DiskFull => Self::DiskFull,
-            Header::Forward { id, timeout_ms } => Self::Forward { id, timeout_ms, command: frame.payload },
-            Header::ForwardReply { id, refusal } => {
-                Self::ForwardReply { id, outcome: refusal.map_or(Ok(frame.payload), Err) }
-            }
-            Header::Transfer { id, timeout_ms, to } => {
-                Self::Transfer { id, timeout_ms, to: to.map(node_id).transpose()? }
-            }
-            Header::Transferred { id, leader, term } => {
-                Self::Transferred { id, leadership: Leadership { leader: node_id(leader)?, term: Term(term) } }
-            }
-            Header::Elected { reason, .. } | Header::NotAdmitted { reason } if reason.len() > MAX_REASON_BYTES => {
-                return Err(PeerMessageError::ReasonTooLong { size_bytes: reason.len() });
-            }
-            Header::Elected { term, reason } => Self::Elected { term: Term(term), reason },
-            Header::NotAdmitted { reason } => Self::NotAdmitted { reason },
-            Header::CompareState { index } => Self::CompareState { index: LogIndex(index) },
-            Header::StateHash { index, hash } => Self::StateHash { index: LogIndex(index), hash },
-            Header::WhatIsBefore { term, index } => {
-                Self::WhatIsBefore { position: LogPosition::new(Term(term), LogIndex(index)) }
-            }
-            Header::Before { entries_header } => {
-                let frame = Frame { kind: FrameKind::Raft, header: entries_header.into(), ..frame };
-                let message = raft_net::peer::decode(&frame).map_err(PeerMessageError::Raft)?;
-                check_entries(&message)?;
-                let Body::AppendEntries { entries, .. } = message.body else {
-                    return Err(PeerMessageError::NoEntries);
-                };
-                Self::Before { entries }
-            }
-            Header::Introduction { address, is_newcomer } => {
-                Self::Introduction { address: checked_address(address)?, is_newcomer }
-            }
-            Header::Members { members } => {
-                let member = |(id, address)| Ok((node_id(id)?, checked_address(address)?));
-                Self::Members { members: members.into_iter().map(member).collect::<Result<_, PeerMessageError>>()? }
-            }
-        })
-    }
-
-    /// Decodes a message.
-    ///
-    /// # Errors
-    /// If the frame is not a valid message between nodes.
-    pub fn from_frame(frame: Frame) -> Result<Self, PeerMessageError> {
-        match frame.kind {
-            FrameKind::Raft => {
-                let message = raft_net::peer::decode(&frame).map_err(PeerMessageError::Raft)?;
-                check_entries(&message)?;
-                Ok(Self::Raft(message))
-            }
-            FrameKind::Node if frame.header.len() > MAX_HEADER_BYTES => {
-                Err(PeerMessageError::HeaderTooLarge { size_bytes: frame.header.len() })
-            }
-            FrameKind::Node => Self::from_node_frame(frame),
-            kind @ (FrameKind::Hello
-            | FrameKind::Welcome
-            | FrameKind::Refused
-            | FrameKind::Request
-            | FrameKind::Response
-            | FrameKind::Push) => Err(PeerMessageError::UnexpectedKind(kind)),
-        }
-    }
-}
-
-fn node_id(id: u64) -> Result<NodeId, PeerMessageError> {
-    NodeId::new(id).ok_or(PeerMessageError::NodeIdZero)
-}
-
-fn checked_address(address: String) -> Result<String, PeerMessageError> {
-    if address.len() > MAX_ADDRESS_BYTES {
-        return Err(PeerMessageError::AddressTooLong { size_bytes: address.len() });
-    }
-    Ok(address)
-}
-
-fn check_entries(message: &Message) -> Result<(), PeerMessageError> {
-    let Body::AppendEntries { entries, .. } = &message.body else { return Ok(()) };
-    let is_too_large = |entry: &&Entry| match &entry.payload {
-        Payload::Command(command) => command.len() > MAX_COMMAND_BYTES,
-        Payload::Noop | Payload::Configuration(_) => false,
-    };
-    let too_large = entries.iter().find(is_too_large);
-    too_large.map_or(Ok(()), |entry| Err(PeerMessageError::EntryTooLarge(entry.position)))
 }
 
 impl FormationRecord {
@@ -543,7 +356,17 @@ impl std::fmt::Display for PeerMessage {
                 write!(f, "Transferred #{id} {leader}@{}", term.0)
             }
             Self::CompareState { index } => write!(f, "CompareState at {index}"),
-            Self::StateHash { index, hash } => write!(f, "StateHash at {index}: {hash:032x}"),
+            Self::StateHash { index, hash: Some(hash) } => write!(f, "StateHash at {index}: {hash:032x}"),
+            Self::StateHash { index, hash: None } => write!(f, "StateHash at {index}: none"),
+            Self::FieldHashes { index, .. } => write!(f, "FieldHashes at {index}"),
+            Self::StateReport(report) => write!(f, "StateReport {report:?}"),
+            Self::ReplyPart { id, offset, .. } => write!(f, "ReplyPart #{id} at {offset}"),
+            Self::NextPart { id, offset } => write!(f, "NextPart #{id} at {offset}"),
+            Self::Vet { id, .. } => write!(f, "Vet #{id}"),
+            Self::Echo { id, .. } => write!(f, "Echo #{id}"),
+            Self::Vetted { id, .. } => write!(f, "Vetted #{id}"),
+            Self::LastSeen { stored: (term, index), .. } => write!(f, "LastSeen stored={index}@{term}"),
+            Self::Unknown => f.write_str("Unknown"),
             Self::Elected { term, reason } => write!(f, "Elected in term {term}: {reason}"),
             Self::Introduction { address, is_newcomer: false } => write!(f, "Introduction at {address}"),
             Self::Introduction { address, is_newcomer: true } => write!(f, "Introduction at {address}, joining"),

@@ -11,7 +11,6 @@ use super::shared::pending::{self, Kind, NEVER, PendingRequest, RequestId, Reque
 use super::{ClientName, MemberRequest, Replica, Request};
 use crate::machine::StateMachine;
 use crate::messages::answer::{Answer, Failure, MAX_COMMAND_BYTES};
-use crate::messages::peer::EXTENSIONS_VERSION;
 use crate::observe::recorder::Observation;
 
 /// How often deadlines are checked.
@@ -74,6 +73,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         command: Bytes,
         deadline: Instant,
     ) {
+        let command = if let Requester::Client(_) = requester { self.sign(command) } else { command };
         let label = M::label(&command);
         let (sender, number) = match (client, &requester) {
             (Some((name, number)), _) => (Sender::Client(name), number),
@@ -259,16 +259,11 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
     }
 
-    fn reply_to_follower(&mut self, id: NodeId, forward: u64, mut answer: Answer) {
+    fn reply_to_follower(&mut self, id: NodeId, forward: u64, answer: Answer) {
         if let Answer::Applied(reply) = &answer
             && reply.len() > MAX_WHOLE_REPLY_BYTES
         {
-            if self.membership.link_version_of(&self.shared, id) >= EXTENSIONS_VERSION {
-                return self.large_replies.begin(&mut self.shared, (id, forward), reply.clone());
-            }
-
-            // An earlier release would close its link, and fail all other commands too.
-            answer = Answer::Failed(Failure::Timeout);
+            return self.large_replies.begin(&mut self.shared, (id, forward), reply.clone());
         }
 
         self.shared.messages.extend(pending::reply_to_follower(forward, answer).map(|reply| (id, reply)));

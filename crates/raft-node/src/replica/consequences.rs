@@ -4,9 +4,9 @@ use raft_core::{Effect, Message, NodeId, Raft, Term, Write};
 
 use super::Replica;
 use super::shared::{Consequence, LeadershipState};
-use crate::disk::jobs::{DiskJob, LogJob, SnapshotJob};
+use crate::disk::jobs::{DiskJob, SnapshotJob};
 use crate::machine::StateMachine;
-use crate::messages::node::NodeMessage;
+use crate::messages::peer::PeerMessage;
 use crate::observe::event::NodeEvent;
 
 impl<M: StateMachine, W> Replica<M, W> {
@@ -47,7 +47,7 @@ impl<M: StateMachine, W> Replica<M, W> {
                 self.scrubbing.continue_now(self.shared.now);
                 self.snapshots.check(last);
             }
-            Effect::Compacted { through } => shared.disk_jobs.push(DiskJob::Compact { through }.into()),
+            Effect::Compacted { through } => shared.disk_jobs.push(DiskJob::Compact { through }),
             Effect::ReadReady { id, index } => self.requests.reads.handle_index(id, index),
             Effect::ReadFailed { id, reason } => {
                 let waits_for_leader = self.requests.transfers.are_requests_waiting();
@@ -98,7 +98,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.shared.counters.writes_issued += 1;
 
         let voted_disk = self.shared.raft().and_then(Raft::voted_disk);
-        self.shared.disk_jobs.push(LogJob { job: DiskJob::Write(write), voted_disk });
+        self.shared.disk_jobs.push(DiskJob::Write(write, voted_disk));
     }
 
     fn send(&mut self, to: NodeId, message: Message) {
@@ -111,7 +111,7 @@ impl<M: StateMachine, W> Replica<M, W> {
 
         self.shared.counters.messages_sent += 1;
         let entry_at_floor = self.log_repair.entry_at_floor(&self.shared, &message);
-        self.shared.send(to, NodeMessage::Raft(message));
+        self.shared.send(to, PeerMessage::Raft(message));
         if let Some(entry_at_floor) = entry_at_floor {
             self.shared.send(to, entry_at_floor);
         }

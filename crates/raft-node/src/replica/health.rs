@@ -143,6 +143,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             (self.is_recovering() && is_leaderless && !is_rejoining).then_some(Trouble::LogIncomplete),
             self.is_quarantined().then_some(Trouble::NoState),
             self.state_check.is_disputed().then_some(Trouble::StatesDiffer),
+            (self.disk_full.is_full() && self.snapshot_flaw().is_some()).then_some(Trouble::LogCannotShrink),
             is_leaderless.then_some(Trouble::NoLeader),
         ];
         let mut troubles = Vec::from_iter(causes.into_iter().flatten());

@@ -33,7 +33,6 @@ use std::time::Duration;
 
 pub use raft_core::PeerIdentity;
 use raft_core::{Input, Instant, LogIndex, Raft};
-use raft_storage::VotedDisks;
 
 use self::applying::AnyRunner;
 pub(crate) use self::formation::TERM_JUMP;
@@ -75,7 +74,6 @@ use self::work::Work;
 use crate::disk::jobs::{DiskCompletion, SnapshotDone, SnapshotJob};
 use crate::machine::{Need, StateMachine};
 use crate::messages::answer::{Answer, Failure};
-use crate::messages::peer::STATE_REPORTS_VERSION;
 use crate::observe::recorder::{Observation, Recorder};
 
 /// How much work a slice of a command does ([`StateMachine::last_effort`]), and how much is read in one iteration of the
@@ -121,8 +119,6 @@ pub struct Replica<M: StateMachine, W> {
     health: Health,
     pub(crate) rollback_check: RollbackCheck,
     fork_check: ForkCheck,
-    /// Only for drivers of the released interface, whose jobs cannot name the disk that a vote is for.
-    pub(crate) voted_disks: Option<VotedDisks>,
     /// How much more work may be applied in this iteration.
     apply_budget: usize,
     /// Measures how long commands take. A simulation has none, as its commands take no time.
@@ -188,9 +184,8 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.shared.begin_delayed_transfer();
         self.disk_full.tick(&mut self.shared);
 
-        let sends_reports = |shared: &Shared, id| self.membership.link_version_of(shared, id) >= STATE_REPORTS_VERSION;
         self.succession.report_if_due(&mut self.shared);
-        self.succession.transfer_if_due(&mut self.shared, sends_reports);
+        self.succession.transfer_if_due(&mut self.shared);
 
         if self.machine.need() == Some(&Need::HigherLevel) {
             self.compare_states_soon();

@@ -59,6 +59,27 @@ pub struct ReplicaConfig {
     pub scrub_interval: Duration,
 }
 
+impl Settings {
+    /// Those of a server whose driver adds nothing to its configuration.
+    #[must_use]
+    pub fn of(node: NodeConfig) -> Self {
+        Self {
+            peer_address: node.peer_address().to_owned(),
+            node,
+            client_address: None,
+            accepts_plaintext: false,
+            waits_for_claims: true,
+            leader_priority: None,
+            kept_log_bytes: 0,
+            max_append_bytes: None,
+            slice_effort: None,
+            lends_apps: false,
+            stopwatch: None,
+            unix_origin: None,
+        }
+    }
+}
+
 impl ReplicaConfig {
     /// The settings of the replica in `process`. The seed decides its election timeouts.
     pub(crate) fn of(settings: &Settings, process: PeerIdentity, log_place: LogPlace, seed: u64) -> Self {

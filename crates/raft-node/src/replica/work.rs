@@ -6,7 +6,7 @@ use raft_core::NodeId;
 use raft_storage::Mark;
 
 use super::{Inquiry, LogRead};
-use crate::disk::jobs::{LogJob, MachineJob, SnapshotJob};
+use crate::disk::jobs::{DiskJob, MachineJob, SnapshotJob};
 use crate::error::NodeError;
 use crate::messages::peer::PeerMessage;
 use crate::messages::replies::Replies;
@@ -30,7 +30,7 @@ pub struct Work<M> {
     pub search: Option<Search>,
 
     /// Jobs for the log's writer.
-    pub disk_jobs: Vec<LogJob>,
+    pub disk_jobs: Vec<DiskJob>,
     /// Jobs for the snapshots' files.
     pub snapshot_jobs: Vec<SnapshotJob<M>>,
     /// Jobs for a durable or a typed machine.

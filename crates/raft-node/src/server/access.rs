@@ -1,5 +1,4 @@
 //! What a service may ask of its node, by name. Links, jobs and timers are not among it.
-#![cfg_attr(clippy, allow(deprecated, reason = "only this module uses the field `replica`"))]
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -18,9 +17,7 @@ use crate::replica::{ClientName, LevelBlocked, LogCopy, MemberRequest, NEVER, Re
 /// A service's access to its node.
 #[derive(Debug)]
 pub struct Access<'a, M: StateMachine, W> {
-    /// The whole replica. Prefer the methods below: most of its own are for its driver, and would disturb the node.
-    #[cfg_attr(clippy, deprecated(note = "only for earlier programs; add a method to `Access`"))]
-    pub replica: &'a mut Replica<M, Waiter<M, W>>,
+    replica: &'a mut Replica<M, Waiter<M, W>>,
 }
 
 impl<'a, M: StateMachine, W> Access<'a, M, W> {

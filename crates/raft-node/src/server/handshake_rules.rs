@@ -7,7 +7,9 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use raft_core::{ClusterId, ClusterTime, Configuration, DiskId, Incarnation, NodeId};
-use raft_net::{Announcement, HandshakeRefusal, Hello, LinkKind, PROTOCOL_VERSIONS, PeerHello, Role, Welcome};
+use raft_net::{
+    Announcement, HandshakeRefusal, Hello, LinkKind, PROTOCOL_VERSIONS, PeerHello, Role, VersionRange, Welcome,
+};
 
 use crate::machine::StateMachine;
 use crate::machine::feature_levels::FeatureLevels;
@@ -413,12 +415,18 @@ impl HandshakeView {
         self.members.iter().find(|(id, _)| *id == member).map(|(_, disk)| disk.0)
     }
 
-    /// Checks the feature level that server `id` announces, on a link in either direction: a server that cannot read
-    /// the log gets no links.
+    /// Checks what server `id` announces, on a link in either direction: a server that cannot read the messages or the log gets no links.
     ///
     /// # Errors
     /// If it has to be upgraded.
     pub fn check_announcement(&self, id: u64, announced: &Announcement) -> Result<(), HandshakeRefusal> {
+        // Every release can show this refusal.
+        if announced.link_version < LINK_VERSION {
+            let [ours, theirs] = [LINK_VERSION, announced.link_version].map(|version| version as _);
+            let [ours, theirs] = [ours, theirs].map(|version| VersionRange { min: version, max: version });
+            return Err(HandshakeRefusal::VersionUnsupported { ours, theirs });
+        }
+
         let supported = announced.feature_level;
         let level = self.level;
 
@@ -475,8 +483,15 @@ mod tests {
         of_acceptor.link_version = 4;
         of_acceptor.process = Some(5);
         assert_eq!(view.announcement(), of_acceptor);
-        assert_eq!(view.check_announcement(2, &Announcement::of_level(1)), Ok(()));
+
+        let check = |level, link_version| {
+            let mut announced = Announcement::of_level(level);
+            announced.link_version = link_version;
+            view.check_announcement(2, &announced)
+        };
+        assert_eq!(check(1, 4), Ok(()));
+        assert!(matches!(check(1, 3), Err(HandshakeRefusal::VersionUnsupported { .. })));
         let refusal = HandshakeRefusal::BelowFeatureLevel { id: 2, supported: 0, level: 1 };
-        assert_eq!(view.check_announcement(2, &Announcement::default()), Err(refusal));
+        assert_eq!(check(0, 4), Err(refusal));
     }
 }

@@ -74,7 +74,6 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
 
         let mut replica = Replica::restore(config, stored, machine, now)?;
         replica.use_feature_levels(levels);
-        replica.restore_voted_disk(&storage.voted_disks());
         replica.use_snapshot_size(snapshot_bytes);
         replica.start_runner(resumption, settings.lends_apps)?;
         replica.note_disk_faults(&storage, damage.clone());

@@ -16,6 +16,7 @@ use super::rig::{Probe, Program, ReplicaOf, ServerOf};
 use super::violation::{Finding, ViolationKind};
 use crate::error::NodeError;
 use crate::machine::StateMachine;
+use crate::machine::typed::format::without_writer;
 use crate::messages::answer::Answer;
 use crate::observe::event::NodeEvent;
 use crate::replica::Settings;
@@ -76,14 +77,14 @@ impl<M: StateMachine> Observer<M> {
         let mut machine = self.oracle.fresh();
         let mut meaning = |reply: &Bytes| fingerprint_of_reply(&mut machine, reply);
 
-        let mut unclaimed: BTreeMap<(&Bytes, u128), usize> = BTreeMap::new();
+        let mut unclaimed: BTreeMap<(&[u8], u128), usize> = BTreeMap::new();
         for (command, reply) in self.oracle.commands() {
-            *unclaimed.entry((command, meaning(reply))).or_default() += 1;
+            *unclaimed.entry((without_writer(command), meaning(reply))).or_default() += 1;
         }
 
         let wrong = self.proposals.iter().find_map(|Proposal { command, answer, .. }| {
             let Some(Answer::Applied(reply)) = answer else { return None };
-            let count = unclaimed.get_mut(&(command, meaning(reply))).filter(|count| **count > 0);
+            let count = unclaimed.get_mut(&(without_writer(command), meaning(reply))).filter(|count| **count > 0);
             let is_in_log = count.map(|count| *count -= 1).is_some();
             (!is_in_log).then(|| format!("the command {} got the reply {}", shown(command), shown(reply)))
         });

@@ -1,5 +1,6 @@
 //! The library's test cluster with apps that are lent as in a real node, and that can change their version.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use raft_core::{Instant, NodeId};
@@ -95,7 +96,7 @@ impl<A: App> AppCluster<A> {
 
     pub(crate) fn apply(&mut self, at: NodeId, command: &A::Command) {
         let answer = self.ask(at, Request::Propose(Typed::<A>::encode(command).unwrap()));
-        assert!(matches!(answer, Answer::Applied(_)), "{answer:?}");
+        assert_matches!(answer, Answer::Applied(_));
     }
 
     /// Returns whether that has succeeded.

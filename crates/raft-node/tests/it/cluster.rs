@@ -123,8 +123,6 @@ pub(crate) trait WithLists {
         // Small, so that a snapshot takes several chunks and a lagging follower soon needs one.
         cluster.config.snapshot_chunk_bytes = 700;
         cluster.config.log_tail_bytes = 100;
-        // n2 gets the chunks of a snapshot one at a time, as an earlier release does.
-        cluster.servers.entry(n(2)).and_modify(|server| server.link_version = 0);
         cluster
     }
 

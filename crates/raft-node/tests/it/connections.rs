@@ -89,7 +89,12 @@ async fn next(stream: &mut (impl AsyncReadExt + Unpin), buffer: &mut BytesMut) -
 
 async fn connect(address: &str, role: Role) -> Result<(Connection, Welcome), ConnectError> {
     let hello = Hello { versions: PROTOCOL_VERSIONS, cluster: None, role };
-    raft_net::connect(address, &hello, TIMEOUT, 1 << 20).await
+    let mut announcement = raft_net::Announcement::of_level(0);
+    announcement.link_version = 4;
+
+    let (connection, welcome, _) =
+        raft_net::connect_announcing(address, &hello, &announcement, TIMEOUT, 1 << 20).await?;
+    Ok((connection, welcome))
 }
 
 async fn client_of<S: Service<List>>(node: &Node<List, S>) -> tokio::net::TcpStream {

@@ -188,7 +188,7 @@ fn job(number: u64) -> DiskJob {
     let entries = vec![Entry { position, stamp: raft_core::ClusterTime(number), payload }];
     let hard_state = Some(raft_core::HardState { term: Term(1), voted_for: None, floor: None });
     let number = WriteNumber(number);
-    DiskJob::Write(Write { number, hard_state, restart_after: None, truncate_from: None, entries })
+    DiskJob::Write(Write { number, hard_state, restart_after: None, truncate_from: None, entries }, None)
 }
 
 #[test]
@@ -197,23 +197,23 @@ fn jobs_wait_for_space_in_order_and_compaction_overtakes_them() {
     let mut storage = storage(&disk);
     let mut queue = DiskQueue::new(&storage);
     for number in 1..=10 {
-        let done = queue.run_jobs(&mut storage, vec![job(number)]).unwrap();
+        let done = queue.run(&mut storage, vec![job(number)]).unwrap();
         assert_eq!(done, [DiskCompletion::Persisted(WriteNumber(number))]);
     }
     disk.remove_durably("ballast");
     disk.set_capacity(Some(disk.used_bytes()));
     let mut next = 11;
     while !queue.is_full() {
-        queue.run_jobs(&mut storage, vec![job(next)]).unwrap();
+        queue.run(&mut storage, vec![job(next)]).unwrap();
         next += 1;
     }
     assert_eq!(queue.waiting(), 1);
-    assert_eq!(queue.run_jobs(&mut storage, vec![job(next), job(next + 1)]).unwrap(), []);
+    assert_eq!(queue.run(&mut storage, vec![job(next), job(next + 1)]).unwrap(), []);
     assert_eq!(queue.retry(&mut storage).unwrap(), []);
     assert_eq!(queue.waiting(), 3);
     let segments = |disk: &MemDisk| disk.list().unwrap().iter().filter(|name| name.starts_with("log-")).count();
     let before = segments(&disk);
-    assert_eq!(queue.run_jobs(&mut storage, vec![DiskJob::Compact { through: LogIndex(9) }]).unwrap(), []);
+    assert_eq!(queue.run(&mut storage, vec![DiskJob::Compact { through: LogIndex(9) }]).unwrap(), []);
     assert!(segments(&disk) < before, "compaction needs no space, and frees some");
     let done = queue.retry(&mut storage).unwrap();
     assert_eq!(done[0], DiskCompletion::Persisted(WriteNumber(next + 1)), "{done:?}");

@@ -108,7 +108,7 @@ fn the_example_in_redb_survives_random_faults() {
             1 => Command::Delete(key),
             _ => Command::Append(key, value),
         };
-        postcard::to_allocvec(&command).unwrap().into()
+        postcard::to_vec(&command).unwrap().into()
     };
     let seeds = std::env::var("REDB_SEEDS").map_or(1, |seeds| seeds.parse().unwrap());
     let coverage = testing::check(0..seeds, open, new_command).unwrap();

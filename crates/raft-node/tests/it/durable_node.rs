@@ -25,7 +25,7 @@ pub(crate) fn open(path: impl AsRef<Path>) -> Durable<Store> {
 }
 
 fn append_command() -> Bytes {
-    postcard::to_allocvec(&Command::Append("key".to_owned(), vec![7; 1_000].into())).unwrap().into()
+    postcard::to_vec(&Command::Append("key".to_owned(), vec![7; 1_000].into())).unwrap().into()
 }
 
 /// Appends a kilobyte so many times, whatever becomes of the leader. Returns the size afterwards.

@@ -1,6 +1,7 @@
 //! Formation of a cluster: all servers agree on one cluster ID or log why not, whatever is lost, and none
 //! votes before.
 
+use std::assert_matches;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -375,7 +376,7 @@ fn log_without_its_formation_record_does_not_start() {
     disk.remove_durably("formation");
     disk.remove_durably("formation.copy");
     let refused = cluster.try_start(n(1));
-    assert!(matches!(refused, Err(StartError::FormationLost)), "{refused:?}");
+    assert_matches!(refused, Err(StartError::FormationLost));
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! Commands with a high cost for the state machine: limits apply to their work, not only to their number and size.
 
+use std::assert_matches;
+
 use raft_node::{Answer, Failure};
 
 use crate::cluster::applied_at;
@@ -42,6 +44,6 @@ fn held_back_commands_go_to_the_next_leader() {
     cluster.transfer(leader, None);
     for request in requests {
         let answer = cluster.wait_for_answer(request);
-        assert!(matches!(answer, Answer::Applied(_) | Answer::Failed(Failure::LeaderChanged)), "{answer:?}");
+        assert_matches!(answer, Answer::Applied(_) | Answer::Failed(Failure::LeaderChanged));
     }
 }

@@ -18,7 +18,6 @@
 //! - `node`, `connections`, `embedding`: `Node` with threads, sockets and files.
 //! - `typed`, `durable`, `durable_node`, `leadership`, `backup`, `traps`: what a program builds on a node.
 //! - `sound_programs`, `shapes`, `upgrades`, `dropped_fields`, `rehearsals`, `loans`, `service_life`: an app through its types, versions, sizes and accidents; `apps` is their cluster.
-//! - `released_driver`: a driver that was written for an earlier release works as it did.
 //! - `test_cluster`: it finds the bugs that are planted in a machine.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test that fails may panic")]
 
@@ -63,7 +62,6 @@ mod random;
 mod reads;
 mod recording;
 mod rehearsals;
-mod released_driver;
 mod replay;
 mod router;
 mod service_life;

@@ -57,7 +57,7 @@ fn messages() -> Vec<(String, PeerMessage)> {
         ("members", PeerMessage::Members { members: vec![(n(1), "h:1".to_owned()), (n(300), "h:2".to_owned())] }),
         ("not-admitted", PeerMessage::NotAdmitted { reason: "why".to_owned() }),
         ("compare-state", PeerMessage::CompareState { index: LogIndex(300) }),
-        ("state-hash", PeerMessage::StateHash { index: LogIndex(300), hash: u128::MAX - 1 }),
+        ("state-hash", PeerMessage::StateHash { index: LogIndex(300), hash: Some(u128::MAX - 1) }),
         ("what-is-before", PeerMessage::WhatIsBefore { position: LogPosition::new(Term(3), LogIndex(400)) }),
         ("before", PeerMessage::Before { entries }),
     ]
@@ -136,7 +136,7 @@ fn node_message_with_trailing_bytes_is_rejected() {
     let transferred = PeerMessage::Transferred { id: 1, leadership };
     let elected = PeerMessage::Elected { term: Term(8), reason: "no leader for 204 ms".to_owned() };
     let compare = PeerMessage::CompareState { index: LogIndex(400) };
-    let hash = PeerMessage::StateHash { index: LogIndex(400), hash: u128::MAX - 1 };
+    let hash = PeerMessage::StateHash { index: LogIndex(400), hash: Some(u128::MAX - 1) };
     let position = LogPosition::new(Term(3), LogIndex(9));
     let entry = |index, payload| Entry { position: LogPosition::new(Term(3), index), stamp: ClusterTime(1), payload };
     let command = Payload::Command(Bytes::from_static(b"c"));

@@ -1,5 +1,6 @@
 //! The life of a `Node` with threads, sockets and files: start, recovery, shutdown, failure.
 
+use std::assert_matches;
 use std::collections::BTreeMap;
 use std::net::TcpListener;
 use std::time::Duration;
@@ -229,7 +230,7 @@ async fn failed_disk_stops_the_node() {
     };
     assert!(failure.maybe_applied() || failure == Failure::Stopping, "{failure}");
     let ended = node.ended().await;
-    assert!(matches!(ended, Err(NodeError::Disk(_))), "{ended:?}");
+    assert_matches!(ended, Err(NodeError::Disk(_)));
     assert_eq!(handle.propose(command(0), TIMEOUT).await, Err(Failure::Stopping), "nothing more is acknowledged");
 }
 

@@ -1,17 +1,13 @@
 //! A server with many entries to apply, as after a restart, applies them in steps, between which it receives and sends
 //! heartbeats.
-#![cfg_attr(clippy, allow(deprecated, reason = "it tests the methods of earlier releases"))]
 
-use std::collections::BTreeMap;
+use raft_core::Instant;
+use raft_node::driver::{Completion, DataDir, Event, LogPlace, Next, Server, Settings};
+use raft_node::{DiskQueue, NoClients, NodeConfig, Randomness, RecoveredServer, StateMachine as _};
+use raft_storage::{MemDisk, Options};
 
-use raft_core::{
-    ClusterId, ClusterTime, Config, Configuration, DiskId, Entry, HardState, Incarnation, Instant, LogIndex,
-    LogPosition, Member, NodeId, Payload, Restored, Term,
-};
-use raft_node::{DiskCompletion, DiskJob, Replica, ReplicaConfig, StateMachine as _};
-use raft_storage::Formation;
-
-use crate::machine::{List, command};
+use crate::cluster::{Cluster, WithLists, n};
+use crate::machine::List;
 
 #[test]
 fn long_log_is_replayed_in_steps() {
@@ -26,61 +22,54 @@ fn long_commands_are_replayed_in_smaller_steps() {
 
 const ENTRIES: u64 = 5_000;
 
+fn disk_with_long_log() -> MemDisk {
+    let mut cluster = Cluster::stopped(1, 1);
+    cluster.config.snapshot_threshold_bytes = u64::MAX;
+    cluster.start_all();
+    cluster.settle();
+
+    cluster.write(ENTRIES as usize);
+    cluster.crash(n(1));
+    cluster.server(n(1)).disk.clone()
+}
+
 /// Replays a log of commands that cost `effort` each. Returns the largest number applied in one iteration.
 fn apply_restored(effort: usize) -> u64 {
-    let id = NodeId::new(1).unwrap();
-    let member = Member { disk: DiskId(7), address: "127.0.0.1:1".to_owned() };
-    let configuration = Configuration::of_voters([(id, member)]);
-    let formation = Formation { cluster: ClusterId(9), configuration, formed: true };
-    let entry = |index| Entry {
-        position: LogPosition::new(Term(1), LogIndex(index)),
-        stamp: ClusterTime(index),
-        payload: Payload::Command(command(index)),
-    };
-    let restored = Restored {
-        hard_state: HardState { term: Term(1), voted_for: None, floor: None },
-        entries: (1..=ENTRIES).map(entry).collect(),
-        ..Restored::default()
-    };
-    let config = ReplicaConfig {
-        disk: DiskId(7),
-        listed: BTreeMap::new(),
-        address: "n1:1".to_owned(),
-        protocol: Config::new(id, DiskId(7), Incarnation(2), 3),
-        snapshot_threshold_bytes: u64::MAX,
-        state_check_interval: std::time::Duration::from_secs(1),
-        scrub_interval: std::time::Duration::from_secs(3_600),
-    };
     let mut machine = List::default();
     machine.effort = effort;
-    let mut replica: Replica<List, ()> =
-        Replica::new(config, Some(&formation), restored, Vec::new(), machine, Instant(0)).unwrap();
+
+    let (config, ids) = (NodeConfig::new(n(1), "", "n1:1"), || Options::new(n(1)).random);
+    let directory = DataDir::open(&config, &disk_with_long_log(), ids(), machine, LogPlace::Memory).unwrap();
+    let randomness = Randomness { seed: 1, ids: ids() };
+    let RecoveredServer { mut storage, mut server, .. } =
+        Server::start(Settings::of(config), directory, NoClients, randomness, Instant(0)).unwrap();
 
     let mut now = Instant(0);
     let mut most_at_once = 0;
     for _ in 0..ENTRIES {
-        now = now.max(replica.next_wakeup());
-        let before = replica.machine().revision();
-        replica.tick(now, &mut || 0);
-        // An iteration ends when there are no more outputs.
+        now = now.max(server.next_wakeup());
+        let before = server.replica().machine().revision();
+
+        server.step(now, Event::Tick);
         loop {
-            let outputs = replica.flush(now);
-            if outputs.jobs.is_empty() && outputs.messages.is_empty() && outputs.events.is_empty() {
+            let work = server.drain(now);
+            if !matches!(work.next, Next::Drain) {
                 break;
             }
-            for job in outputs.jobs {
-                if let DiskJob::Write(write) = job {
-                    replica.handle_disk(now, DiskCompletion::Persisted(write.number));
-                }
+            for done in DiskQueue::new(&storage).run(&mut storage, work.disk_jobs).unwrap() {
+                server.step(now, Completion::Disk { done, took: None }.into());
             }
         }
-        // An additional flush must not apply more.
-        replica.flush(now);
-        most_at_once = most_at_once.max(replica.machine().revision() - before);
-        if replica.machine().revision() == ENTRIES {
-            assert_eq!(replica.machine().unannounced, 0, "each command is announced for prefetching");
+
+        // Only a tick begins the next iteration.
+        let _ = server.drain(now);
+
+        let machine = server.replica().machine();
+        most_at_once = most_at_once.max(machine.revision() - before);
+        if machine.revision() == ENTRIES {
+            assert_eq!(machine.unannounced, 0, "each command is announced for prefetching");
             return most_at_once;
         }
     }
-    panic!("applied {} of {ENTRIES} entries", replica.machine().revision());
+    panic!("applied {} of {ENTRIES} entries", server.replica().machine().revision());
 }

@@ -1,5 +1,7 @@
 //! Recovery and honest health with typed and durable machines, whose clients write at a fixed rate.
 
+use std::assert_matches;
+
 use raft_node::cluster::Trouble;
 use raft_node::{Answer, Failure, StateMachine};
 
@@ -68,7 +70,7 @@ fn check_blocked_link<M: StateMachine>(mut cluster: SlowCluster<M>) {
 
     cluster.offer(follower, 2, 15);
     let trouble = cluster.rig.replica(follower).trouble();
-    assert!(matches!(trouble, Some(Trouble::CommandsFail(_, Failure::Overloaded))), "{trouble:?}");
+    assert_matches!(trouble, Some(Trouble::CommandsFail(_, Failure::Overloaded)));
     assert!(cluster.logged(follower).contains("cannot serve clients: all writes have failed for"));
 
     // A load balancer sends it nothing any more.

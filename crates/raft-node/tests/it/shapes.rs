@@ -8,7 +8,6 @@ use std::time::Duration;
 use raft_node::testing::{ViolationKind, check, check_upgrade};
 use raft_node::{App, Committed, FeatureLevels, LogIndex, StateMachine, Typed};
 use serde::de::DeserializeOwned;
-use serde::ser::SerializeStruct;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -93,7 +92,6 @@ fn complaint<T: Shape>(sample: T) -> Option<String> {
     let mut restarted = cluster.restart_as(table(0, Some(sample.clone()))).unwrap();
     let upgraded = restarted.restart_as(table(1, Some(sample.clone()))).unwrap();
     assert_eq!(upgraded.app(n(1)).records, [sample.clone(), sample]);
-    assert!(!upgraded.logged(n(1)).contains("dropping"));
     complaint
 }
 
@@ -106,17 +104,16 @@ fn these_shapes_are_reported_before_any_snapshot_is_due() {
         (complaint(Tagged::Record(plain(u128::MAX))), "at `records[0]`"),
         (complaint(plain(Tagged::Record(5))), "at `records[0].value`: cannot serialize tagged newtype"),
         (complaint(Omitted { members: Vec::new() }), "at `records[0]`: missing field `members`"),
-        (complaint(plain(Some(None::<u8>))), "`records.value` has a `Some`"),
-        (complaint(plain(plain(Some(json!(null))))), "`records.value.value` has a `Some`"),
-        (complaint(Untagged::<Defaulted, _>::Second(plain(1))), "the field `records.value` is lost"),
+        (complaint(plain(Some(None::<u8>))), "`records.value` would come back changed"),
+        (complaint(plain(plain(Some(json!(null))))), "`records.value.value` would come back changed"),
+        (complaint(Untagged::<Defaulted, _>::Second(plain(1))), "`records.value` would come back changed"),
     ] {
         assert!(complaint.as_ref().is_some_and(|complaint| complaint.contains(words)), "{words}: {complaint:?}");
     }
 }
 
-/// The change may be meant, and equal values may differ in their encodings.
 #[test]
-fn a_state_that_comes_back_changed_gets_a_warning_and_its_snapshots() {
+fn a_state_that_comes_back_changed_gets_no_snapshot() {
     shapes! {
         enum Changing { Limit(WrongDefault), Total(WriteOnly), Trace(Traced), Cache(Cached), Flat(Flat<Traced>) }
         struct Cached { #[serde(skip_deserializing, default = "idle")] cache: Activity }
@@ -130,61 +127,16 @@ fn a_state_that_comes_back_changed_gets_a_warning_and_its_snapshots() {
         (Changing::Limit(WrongDefault { limit: None }), "limit"),
         (Changing::Total(WriteOnly { total: Some(String::new()) }), "total"),
         (Changing::Trace(Traced { trace: Some(1) }), "trace"),
-        (Changing::Cache(Cached { cache: Activity::Busy { job: 1 } }), "cache.job"),
-        (Changing::Flat(Flat { inner: Traced { trace: Some(1) } }), ""),
+        (Changing::Cache(Cached { cache: Activity::Busy { job: 1 } }), "cache"),
+        (Changing::Flat(Flat { inner: Traced { trace: Some(1) } }), "records"),
     ] {
-        let mut cluster = AppCluster::new(1, table(0, Some(sample.clone())));
-        cluster.apply(n(1), &Vec::new());
-        assert!(cluster.take_snapshot(n(1)));
+        let complaint = complaint(sample.clone()).unwrap();
+        assert!(complaint.contains(field) && complaint.contains("const UNCHECKED_FIELDS"), "{complaint}");
 
-        let words = format!("the field `{}` comes back changed", format!("records.{field}").trim_end_matches('.'));
-        assert_eq!(cluster.logged(n(1)).matches(&words).count(), 1);
-
-        let upgraded = cluster.restart_as(table(1, Some(sample.clone()))).unwrap();
-        assert_eq!(upgraded.rig.replica(n(1)).feature_level(), 1, "{sample:?}");
-
-        // Only the author knows whether the change matters.
         let new_command = |_| Typed::<Table<Changing>>::encode(&Vec::new()).unwrap();
         let violation = check(0..1, move |_| Typed::new(table(0, Some(sample.clone()))()), new_command).unwrap_err();
         violation.recording.iter().for_each(|page| std::fs::remove_file(page).unwrap());
         assert_eq!(violation.kind, ViolationKind::Snapshot);
-    }
-}
-
-/// Its label is derived, and is written only if there is one.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize)]
-struct Labelled {
-    id: u8,
-    #[serde(skip)]
-    label: Option<u8>,
-}
-
-impl Serialize for Labelled {
-    fn serialize<S: serde::Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        let mut record = to.serialize_struct("Labelled", 1 + usize::from(self.label.is_some()))?;
-        record.serialize_field("id", &self.id)?;
-        if let Some(label) = &self.label {
-            record.serialize_field("label", label)?;
-        }
-        record.end()
-    }
-}
-
-#[test]
-fn a_snapshot_is_refused_for_a_field_only_if_its_record_comes_back_as_another_type() {
-    shapes! {
-        enum Record { Alone(Labelled), InVariant(Untagged<u8, Labelled>), Contact(Contact) }
-        #[serde(untagged)] enum Contact { Guest { id: u8 }, Member { id: u8, mail: u8 } }
-    }
-    let labelled = Labelled { id: 1, label: Some(2) };
-
-    for (sample, is_taken) in [
-        (Record::Alone(labelled.clone()), true),
-        (Record::InVariant(Untagged::Second(labelled)), true),
-        (Record::Contact(Contact::Member { id: 1, mail: 2 }), false),
-    ] {
-        let mut machine = Typed::new(Table { records: vec![sample.clone()], level: 0, sample: None });
-        assert_eq!(machine.begin_snapshot().is_ok(), is_taken, "{sample:?}");
     }
 }
 
@@ -203,16 +155,16 @@ shapes! {
 
 const USER: User = User { id: 300, mail: Some(1) };
 
-/// Upgrades a node that has a record in its log, and one that has it in a snapshot. Returns what both make of it, and
-/// whether they report a dropped field. A refusal must name `words`, and leave the data to the old version.
-fn upgraded<Old: Shape, New: Shape>(record: Old, words: &str) -> Option<(New, bool)> {
+/// Upgrades a node that has a record in its log, and one that has it in a snapshot. Returns what both make of it. A refusal must
+/// name `words`, and leave the data to the old version.
+fn upgraded<Old: Shape, New: Shape>(record: Old, words: &str) -> Option<New> {
     let [from_log, from_snapshot] = [false, true].map(|takes_snapshot| {
         let mut old = AppCluster::new(1, table::<Old>(0, None));
         old.apply(n(1), &vec![record.clone()]);
         assert!(!takes_snapshot || old.take_snapshot(n(1)));
 
         match old.restart_as(table::<New>(1, None)) {
-            Ok(new) => Some((new.app(n(1)).records[0].clone(), new.logged(n(1)).contains("mail`, which this version"))),
+            Ok(new) => Some(new.app(n(1)).records[0].clone()),
             Err(refusal) => {
                 assert!(!words.is_empty() && refusal.contains(words), "{words}: {refusal}");
                 let rolled_back = old.restart_as(table::<Old>(0, None)).unwrap();
@@ -229,15 +181,11 @@ fn upgraded<Old: Shape, New: Shape>(record: Old, words: &str) -> Option<(New, bo
 #[test]
 fn these_changes_keep_the_data() {
     macro_rules! keeps {
-        ($(($old:expr, $new:expr),)*) => { assert_eq!(upgraded(($($old,)*), ""), Some((($($new,)*), false))) };
+        ($(($old:expr, $new:expr),)*) => { assert_eq!(upgraded(($($old,)*), ""), Some(($($new,)*))) };
     }
 
-    // Alone, since a neighbour that keeps the old name would hide a false warning.
-    keeps!((USER, Aliased { id: 300, email: Some(1) }),);
     keeps!(
         (USER, Extended { visits: 0, mail: Some(1), id: 300 }),
-        (Tagged::Record(USER), Tagged::Record(Aliased { id: 300, email: Some(1) })),
-        (USER, Retired { id: 300, mail: Some(1), email: None }),
         (User { mail: None, ..USER }, Removed { id: 300 }),
         (External::<u8>::Unit, Reordered::Unit),
         (plain(1), plain(Some(Newtype(1)))),
@@ -252,100 +200,58 @@ fn these_changes_are_refused() {
     assert_eq!(upgraded::<_, Reordered>(External::Fields { value: 1 }, "unknown variant `Fields`"), None);
 }
 
-/// It may be meant, and a rollback looks the same.
 #[test]
-fn a_field_that_is_removed_or_renamed_gets_a_warning_and_fails_the_rehearsal() {
-    shapes! {
-        enum Old { A(User), B(User), C(User), D(Tagged<User>), E(Flat<User>), F(Untagged<u8, User>), G(BTreeMap<u8, User>), H(Plain<User>), I(User, User), J(User) }
-        enum New { A(Removed), B(Renamed), C(Moved), D(Tagged<Renamed>), E(Flat<Renamed>), F(Untagged<u8, Renamed>), G(BTreeMap<u8, Renamed>), H(Holder), I(User, Renamed), J(AsLong) }
-        struct AsLong { id: u16, post: Option<u8> }
-    }
-
-    for record in [
-        Old::A(USER),
-        Old::B(USER),
-        Old::C(USER),
-        Old::D(Tagged::Record(USER)),
-        Old::E(Flat { inner: USER }),
-        Old::F(Untagged::Second(USER)),
-        Old::G([(1, USER), (2, USER)].into()),
-        Old::H(plain(USER)),
-        Old::I(User { mail: Some(2), ..USER }, USER),
-        Old::J(USER),
-    ] {
-        assert!(matches!(upgraded::<_, New>(record.clone(), ""), Some((_, true))), "{record:?}");
-
-        let mut old = AppCluster::new(1, table::<Old>(0, None));
-        old.apply(n(1), &vec![record.clone()]);
-        let at_the_same_level = old.restart_as(table::<New>(0, None)).unwrap();
-        assert!(at_the_same_level.logged(n(1)).contains("mail`, which this version"));
-
-        let rehearsed =
-            check_upgrade(0..1, table(0, None), table::<New>(1, None), |_| vec![record.clone()], |_| Vec::new());
-        assert!(rehearsed.unwrap_err().to_string().contains("mail` of a command"), "{record:?}");
-    }
-}
-
-#[test]
-fn only_proof_halts_an_upgrade_and_a_suspicion_gets_a_warning() {
+fn a_change_that_would_lose_a_field_is_refused_and_fails_the_rehearsal() {
     shapes! {
         enum Old {
-            Struct(User), Variant { mail: u8 }, Tagged(Tagged<User>), InMap(BTreeMap<String, User>),
-            Namesake(Vec<Ticket>), InUntagged(Plain<User>), InFlat(Plain<User>),
-            RetiredUntagged(User), RetiredFlat(User), AliasFlat(User), FlatCache(User),
+            Removed(User), Renamed(User), Moved(User), Aliased(User), Retired(User), Variant { mail: u8 },
+            Tagged(Tagged<User>), Flat(Flat<User>), Untagged(Untagged<u8, User>), InMap(BTreeMap<String, User>),
+            BelowAlias(Plain<User>), BesideNamesake(User, User), InList(Vec<Ticket>), InUntagged(Plain<User>), Other { mail: Kind },
         }
         enum New {
-            Struct(Renamed), Variant { email: Option<u8> }, Tagged(Tagged<Renamed>), InMap(BTreeMap<String, Renamed>),
-            Namesake(Vec<NewTicket>), InUntagged(Untagged<Plain<Renamed>, Defaulted>), InFlat(Flat<Option<Plain<Renamed>>>),
-            RetiredUntagged(Alike), RetiredFlat(Flat<Option<Retired>>), AliasFlat(Flat<Option<Aliased>>), FlatCache(Flat<Cache>),
+            Removed(Removed), Renamed(Renamed), Moved(Moved), Aliased(Aliased), Retired(Retired), Variant { email: Option<u8> },
+            Tagged(Tagged<Renamed>), Flat(Flat<Renamed>), Untagged(Untagged<u8, Renamed>), InMap(BTreeMap<String, Renamed>),
+            BelowAlias(Holder), BesideNamesake(User, Renamed), InList(Vec<NewTicket>),
+            InUntagged(Untagged<Plain<Renamed>, Defaulted>), Other { mail: FewerKinds },
         }
 
         enum Ticket { Open {}, Closed { mail: u8 } }
         enum NewTicket { Open { #[serde(skip_serializing_if = "Option::is_none")] mail: Option<u8> }, Closed {} }
-        #[serde(untagged)] enum Alike { Full { id: u16, #[serde(skip_serializing)] mail: Option<u8> }, Short { id: u16 } }
-        struct Cache { id: u16, #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")] mail: Option<u8> }
+        enum Kind { Letter, Parcel }
+        enum FewerKinds { Letter, #[serde(other)] Unknown }
     }
 
-    for (record, halts) in [
-        (Old::Struct(USER), true),
-        (Old::Variant { mail: 1 }, true),
-        (Old::Tagged(Tagged::Record(USER)), true),
-        (Old::InMap([("key".to_owned(), USER)].into()), true),
-        // These lose data, but look like the sound ones below.
-        (Old::Namesake(vec![Ticket::Open {}, Ticket::Closed { mail: 1 }]), false),
-        (Old::InUntagged(plain(USER)), false),
-        (Old::InFlat(plain(USER)), false),
-        // These are sound.
-        (Old::RetiredUntagged(USER), false),
-        (Old::RetiredFlat(USER), false),
-        (Old::AliasFlat(USER), false),
-        (Old::FlatCache(USER), false),
+    for (record, field) in [
+        (Old::Removed(USER), "mail"),
+        (Old::Renamed(USER), "mail"),
+        (Old::Moved(USER), "mail"),
+        (Old::Aliased(USER), "mail"),
+        (Old::Retired(USER), "mail"),
+        (Old::Variant { mail: 1 }, "mail"),
+        (Old::Tagged(Tagged::Record(USER)), "mail"),
+        (Old::Flat(Flat { inner: USER }), "mail"),
+        (Old::Untagged(Untagged::Second(USER)), "mail"),
+        (Old::InMap([("key".to_owned(), USER)].into()), "mail"),
+        (Old::BelowAlias(plain(USER)), "value"),
+        (Old::BesideNamesake(User { mail: Some(2), ..USER }, USER), "mail"),
+        (Old::InList(vec![Ticket::Open {}, Ticket::Closed { mail: 1 }]), "mail"),
+        (Old::InUntagged(plain(USER)), "mail"),
+        (Old::Other { mail: Kind::Parcel }, "mail"),
     ] {
-        for takes_snapshot in [false, true] {
-            let mut old = AppCluster::new(1, table::<Old>(0, None));
-            old.apply(n(1), &vec![record.clone()]);
-            assert!(!takes_snapshot || old.take_snapshot(n(1)));
+        let line = format!(r#"UNCHECKED_FIELDS: &[&str] = &["{field}"];"#);
+        assert_eq!(upgraded::<_, New>(record.clone(), &line), None, "{record:?}");
 
-            let new = old.restart_as(table::<New>(1, None)).unwrap();
-            assert!(new.logged(n(1)).contains("mail`, which this version"), "{record:?}");
-            assert_eq!(new.rig.replica(n(1)).feature_level() == 0, halts, "{record:?}");
-        }
+        let rehearsed =
+            check_upgrade(0..1, table(0, None), table::<New>(1, None), |_| vec![record.clone()], |_| Vec::new());
+        assert!(rehearsed.unwrap_err().to_string().contains(&line), "{record:?}");
     }
-}
-
-#[test]
-fn a_field_that_an_old_node_sends_during_the_upgrade_gets_a_warning_too() {
-    let mut upgraded = Typed::new(table::<Renamed>(1, None)());
-    upgraded.apply(LogIndex(9), raft_core::ClusterTime(0), &Typed::<Table<User>>::encode(&vec![USER]).unwrap());
-
-    assert_eq!(upgraded.typed().unwrap().take_dropped_fields(), ["mail"]);
 }
 
 #[test]
 fn a_command_that_its_own_version_misreads_is_found() {
     let patch = |_| vec![plain(Some(None::<u8>))];
     let rehearsed = check_upgrade(0..1, table(0, None), table(1, None), patch, patch);
-    assert!(rehearsed.unwrap_err().to_string().contains("the field `value` of a command is changed"));
+    assert!(rehearsed.unwrap_err().to_string().contains("the field `value` would come back changed"));
 
     // It would stop every node.
     let unreadable = vec![Omitted { members: Vec::new() }];
@@ -384,4 +290,22 @@ fn a_corrected_type_reads_the_unreadable_snapshots_of_release_0_1_4() {
     for ip in [IP, "::1".parse().unwrap()] {
         rescues(Tagged::Record(plain(ip)), Tagged::Record(Rescued { value: ip }));
     }
+}
+
+#[test]
+fn a_full_disk_says_so_if_no_snapshot_can_shrink_the_log() {
+    let mut cluster = AppCluster::new(1, table(0, Some(Omitted { members: Vec::new() })));
+    cluster.apply(n(1), &Vec::new());
+    cluster.rig.run_for(Duration::from_secs(2));
+
+    let disk = cluster.rig.server(n(1)).disk.clone();
+    disk.set_capacity(Some(disk.used_bytes()));
+    let large = Typed::<Table<Omitted>>::encode(&vec![Omitted { members: vec![1; 20_000] }]).unwrap();
+
+    let is_reported = (0..200).any(|_| {
+        cluster.submit(n(1), raft_node::driver::Request::Propose(large.clone()));
+        cluster.rig.run_for(Duration::from_millis(100));
+        cluster.rig.replica(n(1)).trouble() == Some(raft_node::cluster::Trouble::LogCannotShrink)
+    });
+    assert!(is_reported, "{}", cluster.logged(n(1)));
 }

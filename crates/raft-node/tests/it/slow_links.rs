@@ -77,23 +77,16 @@ fn cluster_with_a_snapshot_for(behind: NodeId) -> Cluster {
     cluster
 }
 
-/// The test cluster's n2 announces the links of an earlier release.
 #[test]
-fn only_a_follower_that_keeps_chunks_is_sent_several_at_once() {
-    let in_flight = [n(2), n(3)].map(|behind| {
-        let mut cluster = cluster_with_a_snapshot_for(behind);
-        run_for(
-            &mut cluster,
-            Duration::from_secs(5),
-            |_, body| if has_chunk(body) { Fate::Waits } else { Fate::Arrives },
-        );
-        let in_flight = chunks_sent(&cluster);
-        cluster.wait_until_caught_up(behind);
-        (in_flight, chunks_sent(&cluster))
-    });
-    let [(of_earlier, chunks), (of_current, also_chunks)] = in_flight;
+fn a_follower_is_sent_several_chunks_at_once() {
+    let mut cluster = cluster_with_a_snapshot_for(n(3));
+    run_for(&mut cluster, Duration::from_secs(5), |_, body| if has_chunk(body) { Fate::Waits } else { Fate::Arrives });
+    let in_flight = chunks_sent(&cluster);
+
+    cluster.wait_until_caught_up(n(3));
+    let chunks = chunks_sent(&cluster);
     assert!(chunks > 5, "{chunks}");
-    assert_eq!((of_earlier, of_current, also_chunks), (1, chunks, chunks));
+    assert_eq!(in_flight, chunks);
 }
 
 #[test]

@@ -1,15 +1,13 @@
 //! A snapshot whose state is ahead of its last included entry counts as corrupt: the following entries would be applied
 //! twice.
-#![cfg_attr(clippy, allow(deprecated, reason = "it tests the methods of earlier releases"))]
 
 use std::time::Duration;
 
 use raft_core::NodeId;
-use raft_node::{NoClients, NodeConfig, NodeEvent, Randomness, Server};
+use raft_node::NodeEvent;
 use raft_storage::{Identity, Snapshots};
 
 use crate::cluster::{Cluster, WithLists, n};
-use crate::machine::List;
 
 /// Three servers that take snapshots often. n3 is down, and `count` commands are written.
 fn without_n3(count: usize) -> Cluster {
@@ -59,21 +57,12 @@ fn server_with_a_snapshot_behind_its_state_recovers_from_the_others() {
     let follower = if cluster.leader() == n(1) { n(2) } else { n(1) };
     let last = put_state_ahead(&mut cluster, follower);
     cluster.crash(follower);
-    let config = NodeConfig::new(follower, "", "nowhere:1");
-    let mut ids = 1_000;
-    let ids = Box::new(move || {
-        ids += 1;
-        ids
-    });
-    let disk = cluster.server(follower).disk.clone();
-    let damage =
-        Server::recover(&config, disk, Randomness { seed: 1, ids }, List::default(), NoClients).unwrap().damage;
-    let corruption = damage.expect("it is corrupt").to_string();
-    let expected = format!("the snapshot ends at index {last}, and its state is that at index {}", last + 7);
-    assert!(corruption.contains(&expected), "{corruption}");
     cluster.start(n(3));
     cluster.start(follower);
     assert!(cluster.run_until(|cluster| has_all(cluster, follower, 60)), "{}", cluster.logged(follower));
+
+    let expected = format!("the snapshot ends at index {last}, and its state is that at index {}", last + 7);
+    assert!(cluster.logged(follower).contains(&expected), "{}", cluster.logged(follower));
 }
 
 #[test]

@@ -34,6 +34,9 @@ impl App for Store {
     type Command = Command;
     type Reply = ();
 
+    // A map within a text is encoded differently by sound replicas.
+    const UNCHECKED_FIELDS: &[&str] = &["json"];
+
     fn apply(&mut self, command: Command, _: Committed) {
         match command {
             Command::Put(key, value) => self.values.insert(key, value),
@@ -72,12 +75,12 @@ fn assert_runs(values: &BTreeMap<u64, Shape>) {
 }
 
 fn assert_serves(cluster: &mut AppCluster<Store>, values: &BTreeMap<u64, Shape>) {
-    // Only a map within a text is encoded differently by sound replicas.
-    let may_change = format!("{values:?}").contains("Json");
     let is_complaint = |event: &&NodeEvent| {
         Guard::of_event(event).is_some()
-            || matches!(event, NodeEvent::SnapshotNotTaken { .. } | NodeEvent::FieldDropped { .. })
-            || (matches!(event, NodeEvent::StateChanges { .. }) && !may_change)
+            || matches!(
+                event,
+                NodeEvent::SnapshotNotTaken { .. } | NodeEvent::FieldDropped { .. } | NodeEvent::StateChanges { .. }
+            )
     };
 
     for id in cluster.rig.ids() {
@@ -109,7 +112,7 @@ fn it_passes_the_rehearsal_of_an_upgrade() {
 #[test]
 fn a_text_with_two_entries_of_a_hash_map_gets_no_replica_quarantined() {
     for _ in 0..20 {
-        assert_runs(&[(0, Shape::Json(JsonText([(1, 1), (2, 2)].into())))].into());
+        assert_runs(&[(0, Shape::Json { json: JsonText([(1, 1), (2, 2)].into()) })].into());
     }
 }
 

@@ -230,7 +230,7 @@ fn comparison_counts_only_messages_of_members_and_the_leader() {
         cluster.handle(follower, PeerEvent::Message { from, message });
     };
     let begin = PeerMessage::CompareState { index };
-    let wrong = |index| PeerMessage::StateHash { index, hash: 1 };
+    let wrong = |index| PeerMessage::StateHash { index, hash: Some(1) };
     let not_leading = *others.iter().find(|&&id| id != leader).unwrap();
     let compared = |cluster: &Cluster| cluster.replica(follower).status().counters.states_compared;
     let before = compared(&cluster);
@@ -269,7 +269,7 @@ fn hashes_are_ignored_while_the_state_is_being_replaced() {
     let is_restoring = |cluster: &Cluster| cluster.replica(n(3)).status().is_restoring;
     assert!(cluster.step_until(is_restoring));
     for from in [1, 2] {
-        say(&mut cluster, from, PeerMessage::StateHash { index: old, hash: 1 });
+        say(&mut cluster, from, PeerMessage::StateHash { index: old, hash: Some(1) });
     }
     assert!(!is_quarantined(&cluster, n(3)));
     // It still takes snapshots of its own.
@@ -282,7 +282,7 @@ fn hashes_are_ignored_while_the_state_is_being_replaced() {
 #[test]
 fn comparison_messages_keep_their_encoding() {
     let compare = PeerMessage::CompareState { index: LogIndex(300) };
-    let hash = PeerMessage::StateHash { index: LogIndex(300), hash: 5 };
+    let hash = PeerMessage::StateHash { index: LogIndex(300), hash: Some(5) };
     assert_eq!(compare.to_frame().header.as_ref(), [10, 172, 2]);
     assert_eq!(hash.to_frame().header.as_ref(), [11, 172, 2, 5]);
 }

@@ -55,21 +55,6 @@ fn a_leader_stays_if_the_others_are_about_as_slow() {
 }
 
 #[test]
-fn the_silence_of_an_earlier_release_is_no_reason_for_a_transfer() {
-    let mut cluster = durable();
-    let [leader, followers @ ..] = cluster.nodes();
-    for id in followers {
-        cluster.rig.crash(id);
-        cluster.rig.server(id).link_version = 1;
-        cluster.rig.start(id);
-    }
-
-    cluster.set_command_time(&[leader], FOREVER);
-    cluster.offer(leader, 1, 10);
-    assert_eq!(cluster.nodes()[0], leader);
-}
-
-#[test]
 fn a_shutdown_and_a_stalled_disk_pass_over_a_follower_that_is_behind() {
     for is_shutdown in [true, false] {
         with_each_follower(|mut cluster, [leader, sound, slow]| {

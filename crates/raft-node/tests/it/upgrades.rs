@@ -5,13 +5,13 @@ use std::time::Duration;
 use raft_node::cluster::Trouble;
 use raft_node::driver::Request;
 use raft_node::testing::{ViolationKind, check_upgrade};
-use raft_node::{Answer, App, CallError, Committed, Failure, FeatureLevels, Node, NodeEvent, Typed};
+use raft_node::{Answer, App, CallError, Committed, Failure, FeatureLevels, Node, Typed};
 use serde::{Deserialize, Serialize};
 
 use crate::apps::AppCluster;
 use crate::cluster::n;
 use crate::node::TIMEOUT;
-use crate::trio::{Trio, eventually, freeze};
+use crate::trio::{Trio, eventually};
 
 #[derive(Default, Serialize, Deserialize)]
 struct Old {
@@ -46,9 +46,6 @@ struct New<const MISTAKE: u8> {
     #[serde(default)]
     orders: u64,
     charged: u64,
-    /// It makes the state come back changed from a snapshot, which must hide no mistake.
-    #[serde(skip_deserializing)]
-    is_warm: bool,
 }
 
 /// The default of the new field is not zero, and zero has a meaning.
@@ -75,7 +72,6 @@ impl<const MISTAKE: u8> App for New<MISTAKE> {
     type Reply = u64;
 
     fn apply(&mut self, NewCommand::Order { price, percent }: NewCommand, entry: Committed) -> u64 {
-        self.is_warm = true;
         self.orders += u64::from(entry.level >= 1 || MISTAKE == COUNTS_EARLY);
         self.charged += price * percent / 100 + u64::from(MISTAKE == CHARGES_MORE);
         self.charged
@@ -125,20 +121,15 @@ async fn a_command_that_sets_a_new_field_waits_for_the_level() {
 }
 
 #[tokio::test]
-async fn an_old_node_that_was_away_warns_of_such_a_command() {
+async fn an_old_node_that_was_away_is_repaired_after_such_a_command() {
     let mut old = old_cluster().await;
     let new = [upgrade(&mut old, 1).await, upgrade(&mut old, 2).await];
     old.stop(n(3)).await;
     assert_eq!(new[0].handle().call(order(100), TIMEOUT).await, Ok(100));
     assert_eq!(new[0].handle().call(order(70), TIMEOUT).await, Ok(170));
 
-    // It gets the command only once the test listens.
-    let frozen = [freeze(new[0].handle()).await, freeze(new[1].handle()).await];
     old.restart(n(3), Typed::default());
-    let mut events = old.handle(n(3)).events();
-    drop(frozen);
-    eventually(async || matches!(events.recv().await, Ok(NodeEvent::FieldDropped { path, .. }) if path == "percent"))
-        .await;
+    eventually(async || old.handle(n(3)).read(TIMEOUT, |typed| typed.app().charged).await.is_ok()).await;
 
     // Even if its snapshot has the wrong sum, the majority's wins.
     old.handle(n(3)).backup(old.path(n(3), "backup"), TIMEOUT).await.unwrap();
@@ -208,14 +199,17 @@ fn the_level_rises_only_if_the_upgraded_states_agree() {
 }
 
 #[test]
-fn states_without_a_majority_raise_an_alarm_until_nodes_are_rebuilt() {
+fn states_without_a_majority_serve_no_reads_until_nodes_are_rebuilt() {
     // The first three starts differ, as after an upgrade without a new level.
     let starts = std::cell::Cell::new(3_u64);
     let mut cluster = AppCluster::new(3, move || Old { charged: starts.replace(starts.get().saturating_sub(1)) });
     let leader = cluster.rig.agreed_leader().unwrap();
     cluster.rig.run_for(Duration::from_secs(3));
     assert!(cluster.logged(leader).contains("ALARM"));
-    assert_eq!(cluster.ask(leader, Request::Read), Answer::ReadReady);
+    for id in cluster.rig.ids() {
+        assert!(cluster.logged(id).contains("differs from another's in the field `charged`"), "{}", cluster.logged(id));
+        assert_eq!(cluster.ask(id, Request::Read), Answer::Failed(Failure::NoLeader));
+    }
 
     for id in cluster.rig.ids().into_iter().filter(|id| *id != leader) {
         cluster.rig.crash(id);

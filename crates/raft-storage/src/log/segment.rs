@@ -20,9 +20,7 @@
 //! is missing, truncated or of another log.
 //!
 //! Many disks have physical blocks of 4 KiB but accept writes of 512 bytes, by rewriting the whole block. If that is
-//! interrupted, the rest of the block may be lost. On such disks no two batches share a block. The first
-//! release does not read version 2, so it needs a feature level above 0, or
-//! [`Storage::align_batches`](crate::Storage::align_batches).
+//! interrupted, the rest of the block may be lost. On such disks no two batches share a block.
 
 use std::collections::BTreeSet;
 
@@ -65,11 +63,6 @@ impl Unit {
     /// Returns the unit that protects earlier batches on this disk.
     pub(crate) fn of<D: Disk>(disk: &D) -> Self {
         if disk.block_bytes() > SECTOR { Self::Block } else { Self::Sector }
-    }
-
-    /// The same, unless the first release may have to read the log, which supports sectors only.
-    pub(crate) fn on<D: Disk>(disk: &D, feature_level: u32) -> Self {
-        if feature_level > 0 { Self::of(disk) } else { Self::Sector }
     }
 
     pub(crate) const fn bytes(self) -> u64 {

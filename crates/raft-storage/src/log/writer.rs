@@ -49,18 +49,12 @@ pub(crate) struct WriterContext<'a, D: Disk> {
     pub(crate) disk: &'a mut D,
     pub(crate) random: &'a mut RandomSource,
     pub(crate) hard_state: &'a mut HardStateFile<D::File>,
-    pub(crate) is_always_aligned: bool,
     /// The feature level from which new segments have tags.
     pub(crate) tags_level: Option<u32>,
     pub(crate) has_ballast: bool,
 }
 
 impl<D: Disk> WriterContext<'_, D> {
-    fn unit(&self) -> Unit {
-        let feature_level = self.hard_state.durable().feature_level;
-        if self.is_always_aligned { Unit::of(self.disk) } else { Unit::on(self.disk, feature_level) }
-    }
-
     fn allows_tags(&self) -> bool {
         self.tags_level.is_some_and(|level| level <= self.hard_state.durable().feature_level)
     }
@@ -322,7 +316,7 @@ impl<F: DiskFile> LogWriter<F> {
         let is_full = self.segment.end + self.segment.needed_for(&self.batch) > self.segment_bytes();
         if is_full && !is_first {
             self.begin_segment(context)?;
-        } else if unit != context.unit() || (context.allows_tags() && !has_tags) {
+        } else if unit != Unit::of(context.disk) || (context.allows_tags() && !has_tags) {
             // The feature level was raised since the segment was created, or the directory is on another disk.
             match self.begin_segment(context) {
                 // Reads may wait for this batch, so the old format serves until there is space.
@@ -387,7 +381,7 @@ impl<F: DiskFile> LogWriter<F> {
         number: u64,
         start: LogEnd,
     ) -> SegmentHeader {
-        let (segment_id, unit, has_tags) = ((context.random)(), context.unit(), context.allows_tags());
+        let (segment_id, unit, has_tags) = ((context.random)(), Unit::of(context.disk), context.allows_tags());
         SegmentHeader { identity: self.identity, segment_id, unit, has_tags, number, start }
     }
 }

@@ -128,7 +128,7 @@ impl<F: DiskFile> SnapshotReader<F> {
     ) -> Result<Snapshot, SnapshotError> {
         let checked = self.with_chunks(check)?;
         while self.next_chunk()?.is_some() {}
-        checked.map_err(|what| self.damaged(what))?;
+        checked.map_err(|what| SnapshotError::Rejected { path: self.source.path.clone(), what })?;
         Ok(self.snapshot)
     }
 

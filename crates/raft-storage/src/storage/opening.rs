@@ -19,7 +19,6 @@ use crate::options::Options;
 use crate::retention::Retention;
 use crate::small_file::{TEMPORARY_SUFFIX, remove_file, sync_names};
 use crate::snapshot::{self, DAMAGED_SUFFIX};
-use crate::voted_disk::VotedDisks;
 use crate::{committed_file, formation, identity_file, repair};
 
 /// The contents of a directory when it was opened. All of it is durable.
@@ -123,8 +122,6 @@ impl<D: Disk> Storage<D> {
         hard_state.raise_feature_level(level_of_snapshot(snapshot.as_ref()))?;
 
         let slot = hard_state.durable();
-        let voted_disks = VotedDisks::default();
-        slot.voted_disk.into_iter().for_each(|disk| voted_disks.note(slot.hard_state.term, disk));
 
         let recovered = Recovered {
             hard_state: slot.hard_state,
@@ -149,7 +146,6 @@ impl<D: Disk> Storage<D> {
             identity,
             formation,
             hard_state,
-            voted_disks,
             log: writer,
             random: options.random,
             ballast: Ballast::new(segment_size_bytes),
@@ -158,7 +154,6 @@ impl<D: Disk> Storage<D> {
             mark: Mark::among(&names),
             notices,
             recorded_commit,
-            is_always_aligned: false,
             tags_level: None,
             has_failed: false,
         };

@@ -4,8 +4,8 @@ use raft_core::{ClusterId, Configuration, DiskId, LogIndex, Member, Term};
 use raft_storage::{Formation, MemDisk, Recovered, Storage};
 
 use crate::helpers::{
-    FIRST_SEGMENT, SECOND_SEGMENT, SECTOR, append, check_accepts_entries, corruption, node, options,
-    raise_feature_level, recover, reopen, sized, three_batches,
+    FIRST_SEGMENT, SECTOR, append, check_accepts_entries, corruption, node, options, recover, reopen, sized,
+    three_batches,
 };
 use crate::share::stride;
 
@@ -36,19 +36,18 @@ fn corrupt_bytes_of_a_log_in_blocks_are_found() {
     const BLOCK: usize = 4096;
     let disk = MemDisk::with_blocks();
     let (mut storage, _) = reopen(&disk, 1);
-    raise_feature_level(&mut storage);
     let entries = [sized(1, 100), sized(2, 5_000), sized(3, 1_300)];
     for entry in &entries {
         append(&mut storage, std::slice::from_ref(entry));
     }
-    let image = disk.contents(SECOND_SEGMENT).unwrap();
+    let image = disk.contents(FIRST_SEGMENT).unwrap();
     // The header, and batches of one, two and one blocks.
     let end = 5 * BLOCK;
     for at in (0..image.len()).step_by(13 * stride()) {
         let corrupted = disk.copy();
         let mut image = image.clone();
         image[at] ^= 1 << (at % 8);
-        corrupted.set_contents(SECOND_SEGMENT, image);
+        corrupted.set_contents(FIRST_SEGMENT, image);
         let recovered = recover(&corrupted).unwrap();
         let known = recovered.hard_state.floor.map_or(LogIndex(0), |floor| floor.index);
         let last = recovered.entries.last().map_or(LogIndex(0), |entry| entry.position.index);

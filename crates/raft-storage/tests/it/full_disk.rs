@@ -351,6 +351,7 @@ fn a_raised_level_needs_no_new_segment_until_there_is_space() {
     disk.remove_durably(BALLAST);
     fill(&disk);
     let (mut storage, _) = reopen(&disk, 2);
+    storage.reuse_segments_from(1);
     append(&mut storage, &[sized(1, 10)]);
     assert_eq!(disk.contents(SECOND_SEGMENT), None);
 

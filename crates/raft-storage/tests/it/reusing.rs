@@ -26,7 +26,6 @@ pub(crate) fn large(index: u64) -> Entry {
 impl Reusing {
     pub(crate) fn new(disk: MemDisk, segment_bytes: u64) -> Self {
         let (mut storage, recovered) = Storage::open(disk.clone(), small_segments(1, segment_bytes)).unwrap();
-        storage.align_batches();
         storage.reuse_segments_from(0);
 
         let last_index = recovered.entries.last().map_or(recovered.base, |last| last.position).index.0;

@@ -4,9 +4,7 @@
 use raft_core::LogIndex;
 use raft_storage::{MemDisk, Storage};
 
-use crate::helpers::{
-    FIRST_SEGMENT, SECOND_SEGMENT, SECTOR, append, options, raise_feature_level, recover, sized, small_segments, write,
-};
+use crate::helpers::{FIRST_SEGMENT, SECTOR, append, options, recover, sized, small_segments, write};
 
 const BLOCK: usize = 4096;
 
@@ -53,12 +51,11 @@ fn a_torn_block_never_loses_entries_silently() {
     }
 }
 
-/// From feature level 1 on, batches have blocks of their own, so a torn block loses no earlier batch.
+/// Batches have blocks of their own, so a torn block loses no earlier batch.
 #[test]
 fn no_two_batches_share_a_block() {
     let disk = MemDisk::with_blocks();
     let (mut storage, _) = Storage::open(disk.clone(), small_segments(1, 1 << 20)).unwrap();
-    raise_feature_level(&mut storage);
     let sizes = [100, 5_000, 4_000, 10, 9_000, 400, 3_900, 1];
     let entries: Vec<_> = (1..).zip(sizes).map(|(index, size)| sized(index, size)).collect();
     for (written, next) in (1_usize..).zip(&entries) {
@@ -78,20 +75,6 @@ fn no_two_batches_share_a_block() {
         assert_eq!(asked, [], "no block is written in part");
         assert_eq!((recovered.damage, recovered.entries.as_slice()), (None, &entries[..written]));
     }
-    let image = disk.contents(SECOND_SEGMENT).unwrap();
+    let image = disk.contents(FIRST_SEGMENT).unwrap();
     assert_eq!(image[8..12], [2, 0, 0, 0], "version 2");
-}
-
-/// The control: in the first release's format, such a disk loses earlier batches.
-#[test]
-fn in_version_1_a_torn_block_may_lose_earlier_batches() {
-    let disk = MemDisk::with_blocks();
-    let (mut storage, _) = Storage::open(disk.clone(), options(1)).unwrap();
-    append(&mut storage, &[sized(1, 100)]);
-    disk.fail_after(1);
-    storage.append(&[write(2, &[sized(2, 100)])]).unwrap_err();
-    disk.lose_partial_blocks(|_, _| true);
-    disk.crash(|_, _| 0);
-    let recovered = recover(&disk).unwrap();
-    assert!(recovered.damage.is_some() && recovered.entries.is_empty());
 }

@@ -1,6 +1,6 @@
 //! The disk that a vote is for is persisted and recovered with the vote.
 
-use raft_core::{DiskId, HardState, LogIndex, LogPosition, Term};
+use raft_core::{DiskId, HardState, Term};
 use raft_storage::{MemDisk, Storage};
 
 use crate::helpers::{node, options, write};
@@ -10,17 +10,14 @@ const CANDIDATE: DiskId = DiskId(0x0123_4567_89ab_cdef_fedc_ba98_7654_3210);
 /// Writes a vote in `term`, and returns the disk it is for after a restart.
 fn vote_and_restart(disk: &MemDisk, term: u64, voted_disk: Option<DiskId>) -> Option<DiskId> {
     let (mut storage, _) = Storage::open(disk.clone(), options(term)).unwrap();
-    if let Some(voted_disk) = voted_disk {
-        storage.voted_disks().note(Term(term), voted_disk);
-    }
     let vote = HardState { term: Term(term), voted_for: Some(node(3)), floor: None };
     let mut first = write(1, &[]);
     first.hard_state = Some(vote);
-    storage.append(&[first]).unwrap();
+    storage.append_with_vote(&[first], voted_disk).unwrap();
     drop(storage);
     let (storage, recovered) = Storage::open(disk.clone(), options(term)).unwrap();
     assert_eq!(recovered.hard_state, vote);
-    storage.voted_disks().of(Term(term))
+    storage.voted_disk()
 }
 
 #[test]
@@ -28,21 +25,6 @@ fn a_vote_keeps_its_disk_and_later_votes_do_not_inherit_it() {
     let disk = MemDisk::new();
     assert_eq!(vote_and_restart(&disk, 4, Some(CANDIDATE)), Some(CANDIDATE));
     assert_eq!(vote_and_restart(&disk, 5, None), None);
-}
-
-/// Term and vote stay, and so does the vote's disk.
-#[test]
-fn a_changed_floor_leaves_the_vote_unchanged() {
-    let disk = MemDisk::new();
-    vote_and_restart(&disk, 4, Some(CANDIDATE));
-    let (mut storage, recovered) = Storage::open(disk.clone(), options(9)).unwrap();
-    let mut lowered = write(1, &[]);
-    lowered.hard_state =
-        Some(HardState { floor: Some(LogPosition::new(Term(4), LogIndex(7))), ..recovered.hard_state });
-    storage.append(&[lowered]).unwrap();
-    drop(storage);
-    let (storage, _) = Storage::open(disk, options(9)).unwrap();
-    assert_eq!(storage.voted_disks().of(Term(4)), Some(CANDIDATE));
 }
 
 /// The first release reads the fields before the disk, and ignores all others but the checksum.

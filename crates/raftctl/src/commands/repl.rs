@@ -45,7 +45,7 @@ pub(super) const COMMANDS: &[Spec] = &[
 
 /// A command that controls the REPL.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ShellCommand {
+pub(crate) enum ShellCommand {
     /// `exit`
     Exit,
     /// `timing on|off`

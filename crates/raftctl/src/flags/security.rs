@@ -5,10 +5,11 @@ use std::io::{self, Write};
 use std::path::PathBuf;
 
 use clap::builder::{PathBufValueParser, TypedValueParser};
-use kv_client::{Credentials, Options, Tls};
+use kv_client::{Credentials, Tls};
 use raftd_syntax::path::refuse_tilde;
 
 use crate::password;
+use crate::session::Options;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Security {
@@ -40,12 +41,13 @@ fn file() -> impl TypedValueParser<Value = PathBuf> {
 impl Security {
     /// Reads the files that the flags name, and asks for a missing password.
     pub(crate) fn options(&self) -> Result<Options, String> {
-        let mut options = Options::default();
-        options.tls = self.tls()?;
-        warn(options.tls.iter().flat_map(Tls::warnings));
-        options.credentials = self.credentials()?;
-        options.allows_plaintext_passwords = self.allow_plaintext_passwords;
-        Ok(options)
+        let tls = self.tls()?;
+        warn(tls.iter().flat_map(Tls::warnings));
+        Ok(Options {
+            tls,
+            credentials: self.credentials()?,
+            allows_plaintext_passwords: self.allow_plaintext_passwords,
+        })
     }
 
     fn credentials(&self) -> Result<Option<Credentials>, String> {

@@ -6,7 +6,7 @@ use serde::de::IgnoredAny;
 
 /// Escapes `bytes` for a terminal: control characters, direction marks, invalid UTF-8 and the backslash.
 #[must_use]
-pub fn escape(bytes: &[u8]) -> String {
+pub(crate) fn escape(bytes: &[u8]) -> String {
     escape_with(bytes, |escaped, character| escaped.extend(character.escape_default()))
 }
 

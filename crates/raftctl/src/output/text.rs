@@ -6,7 +6,7 @@ use super::escape::escape_unless_json;
 
 /// The text form of a result: the result itself, and a note that explains it.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub struct Text {
+pub(crate) struct Text {
     /// For standard output.
     pub out: Vec<u8>,
     /// For standard error; may be empty.

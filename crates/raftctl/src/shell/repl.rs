@@ -52,7 +52,7 @@ const FIRST_STATUS: Duration = Duration::from_millis(300);
 ///
 /// # Errors
 /// If the terminal cannot be used, or an answer cannot be written.
-pub fn run<Out: Write + Send, Notes: Write + Send>(
+pub(crate) fn run<Out: Write + Send, Notes: Write + Send>(
     runtime: &Runtime,
     session: Session,
     output: &mut Output<Out, Notes>,

@@ -12,7 +12,7 @@ use crate::spec::{Invocation, Spec};
 use crate::{commands, hints, words};
 
 /// The longest line, without its end: enough for the largest value with quoting.
-pub const MAX_LINE_BYTES: usize = 3 << 20;
+pub(crate) const MAX_LINE_BYTES: usize = 3 << 20;
 
 /// The bytes kept of a line that is too long.
 const BEGINNING_BYTES: usize = 64;

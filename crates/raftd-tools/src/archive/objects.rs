@@ -57,7 +57,7 @@ pub(super) struct Base {
 }
 
 pub(super) fn encode(content: &impl Serialize) -> Vec<u8> {
-    postcard::to_allocvec(content).expect("only memory is written to")
+    postcard::to_vec(content).expect("only memory is written to")
 }
 
 /// Returns `None` unless the pages follow each other, and are those that the name promises.

@@ -11,7 +11,7 @@ const LABEL: &str = "RAFTD PASSWORD HASH";
 
 pub(super) fn of(password: &Password) -> Result<String, ToolError> {
     let hash = kv_service::hash_password(password.clone()).map_err(ToolError::failed)?;
-    let bytes = postcard::to_allocvec(&hash).map_err(|error| ToolError::failed(error.to_string()))?;
+    let bytes = postcard::to_vec(&hash).map_err(|error| ToolError::failed(error.to_string()))?;
     Ok(pem::encode_config(&Pem::new(LABEL, bytes), EncodeConfig::new().set_line_ending(LineEnding::LF)))
 }
 

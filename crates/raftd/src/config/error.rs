@@ -6,7 +6,6 @@ use std::path::PathBuf;
 
 use raftd_syntax::Problem;
 
-use super::compat::{Given, Setting};
 use super::reader::Reader;
 use super::row::Row;
 use super::source::{Value, describe};
@@ -37,19 +36,11 @@ pub enum ConfigError {
     #[error("{} missing, and a new node needs --cluster or --join; see raftd --help, or try raftd --dev", names(.settings))]
     Missing {
         /// The settings.
-        settings: Vec<Setting>,
+        settings: Vec<&'static str>,
     },
     /// A value is invalid, by itself or together with another one.
     #[error("{given}: {problem}")]
     Invalid {
-        /// The value and its source.
-        given: Box<Given>,
-        /// What is wrong with it. Part of the message, so not its source.
-        problem: Problem,
-    },
-    /// The value of a setting that [`Setting`] does not name is invalid.
-    #[error("{given}: {problem}")]
-    InvalidExtra {
         /// The value and its source.
         given: String,
         /// What is wrong with it. Part of the message, so not its source.
@@ -87,21 +78,13 @@ pub enum ConfigError {
 
 impl ConfigError {
     pub(super) fn missing<'a>(rows: impl IntoIterator<Item = &'a Row>) -> Self {
-        // Only settings of the first release are required, since a later one would break existing configurations.
-        Self::Missing { settings: rows.into_iter().filter_map(Setting::of).collect() }
+        Self::Missing { settings: rows.into_iter().map(|row| row.name).collect() }
     }
 
     /// Returns the error that the value of a setting has this problem.
     pub(super) fn invalid(reader: &Reader<'_>, row: &Row, problem: Problem) -> Self {
         let Some(Value { text, origin }) = reader.value(row.name) else { return Self::missing([row]) };
-        let text = text.to_string_lossy();
-        match Setting::of(row) {
-            Some(setting) => {
-                let given = Given { setting, text: text.into_owned(), origin: origin.clone() };
-                Self::Invalid { given: Box::new(given), problem }
-            }
-            None => Self::InvalidExtra { given: describe(row, &text, origin), problem },
-        }
+        Self::Invalid { given: describe(row, &text.to_string_lossy(), origin), problem }
     }
 }
 
@@ -177,7 +160,7 @@ pub enum FileError {
         /// The line of the second, from 1.
         line: usize,
         /// The setting.
-        setting: Setting,
+        setting: &'static str,
     },
     /// A value of the wrong type.
     #[error("{}:{line}: {setting} must be {wanted}, not {found}", .path.display())]
@@ -187,7 +170,7 @@ pub enum FileError {
         /// The line, from 1.
         line: usize,
         /// The setting.
-        setting: Setting,
+        setting: &'static str,
         /// What is wanted.
         wanted: &'static str,
         /// What was found.
@@ -202,7 +185,7 @@ fn did_you_mean(suggestion: &Option<String>) -> String {
     }
 }
 
-fn names(settings: &[Setting]) -> String {
+fn names(settings: &[&str]) -> String {
     let names: Vec<String> = settings.iter().map(|setting| format!("--{setting}")).collect();
     let verb = if names.len() == 1 { "is" } else { "are" };
     format!("{} {verb}", names.join(", "))

@@ -9,7 +9,6 @@ use std::path::Path;
 use raftd_syntax::path::refuse_tilde;
 use toml::de::{DeInteger, DeTable, DeValue};
 
-use super::compat::Setting;
 use super::error::FileError;
 use super::names;
 use super::row::Row;
@@ -116,20 +115,12 @@ impl Source<'_> {
     }
 
     fn wrong_type(&self, row: &Row, line: usize, wanted: &'static str, found: &DeValue<'_>) -> FileError {
-        match Setting::of(row) {
-            Some(setting) => {
-                let found = with_article(found.type_str());
-                FileError::WrongType { path: self.path.to_owned(), line, setting, wanted, found }
-            }
-            None => self.wrong(line, &format!("expected {wanted}")),
-        }
+        let found = with_article(found.type_str());
+        FileError::WrongType { path: self.path.to_owned(), line, setting: row.name, wanted, found }
     }
 
     fn duplicate(&self, row: &Row, line: usize) -> FileError {
-        match Setting::of(row) {
-            Some(setting) => FileError::Duplicate { path: self.path.to_owned(), line, setting },
-            None => self.wrong(line, "duplicate key"),
-        }
+        FileError::Duplicate { path: self.path.to_owned(), line, setting: row.name }
     }
 
     fn syntax(&self, error: &toml::de::Error) -> FileError {

@@ -1,7 +1,6 @@
 //! The headings of `--help`, and the flags under each.
 //!
-//! They are apart from the table of settings, whose order is that of `--check-config` and of the released enum
-//! [`Setting`](super::Setting).
+//! They are apart from the table of settings, whose order is that of `--check-config`.
 
 use super::row::Row;
 use super::table::TABLE;

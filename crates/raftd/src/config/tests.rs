@@ -266,7 +266,7 @@ fn file_errors_name_the_line() {
             b"max-key-bytes = 99999999999999999999999999999999999999999999",
             "raftd.toml:1: max-key-bytes = 99999999999999999999999999999999999999999999: the value is too large",
         ),
-        (b"max-feature-level = \"0\"", "raftd.toml:1: expected an integer, at \"max-feature-level = \"0\"\""),
+        (b"max-feature-level = \"0\"", "raftd.toml:1: max-feature-level must be an integer, not a string"),
         (b"max-feature-level = -1", "raftd.toml:1: max-feature-level = -1: the value must not be negative"),
         (
             b"max-feature-levle = 1",
@@ -558,14 +558,6 @@ proptest! {
 fn rows_need_only_settings_that_exist_and_no_new_one_is_required() {
     for row in ROWS {
         assert!(row.needs.iter().all(|needed| ROWS.iter().any(|other| other.name == *needed)), "{}", row.name);
-        assert!(row.presence != Presence::Required || Setting::of(row).is_some(), "{}", row.name);
-    }
-}
-
-#[test]
-fn the_released_enum_is_a_view_of_the_first_rows() {
-    for (setting, row) in Setting::ALL.into_iter().zip(ROWS) {
-        assert_eq!(format!("{setting:?}").to_ascii_lowercase(), row.name.replace('-', ""));
-        assert_eq!((setting.name(), setting.default(), setting.variable()), (row.name, row.default(), row.variable()));
+        assert!(row.presence != Presence::Required || ["id", "data-dir", "listen"].contains(&row.name), "{}", row.name);
     }
 }

@@ -61,8 +61,7 @@ impl Members {
 
         // Only a link shows that the process at an address is that member.
         let is_connected = |id| node.metrics.peers.iter().any(|(peer, link)| *peer == id && link.is_connected);
-        // At level 0 a member may run release 0.1.0, which serves no HTTP.
-        let comparable = all().filter(|member| node.feature_level > 0 && is_connected(member.id));
+        let comparable = all().filter(|member| is_connected(member.id));
 
         Self {
             voters: voters.map(|member| member.id.as_u64()).collect(),

@@ -91,6 +91,7 @@ fn failed_check(trouble: Trouble, all: &[Trouble]) -> Option<(&'static str, Fail
     Some(match trouble {
         Trouble::DiskOutdated | Trouble::Forked | Trouble::ClusterCopied => ("recovered", NoConsensus.because(trouble)),
         Trouble::NoState => ("recovered", Corrupt.because("the state diverged from the majority and is quarantined")),
+        Trouble::StatesDiffer => ("recovered", Corrupt.because(trouble)),
         // A wrong state remains an alarm while it is replaced.
         Trouble::Restoring if !all.contains(&Trouble::NoState) => {
             ("recovered", NoState.because("the state is being restored from the leader's snapshot"))
@@ -99,7 +100,7 @@ fn failed_check(trouble: Trouble, all: &[Trouble]) -> Option<(&'static str, Fail
         Trouble::NotApplying(_) | Trouble::BehindLeader(_) => ("caught_up", NoConsensus.because(trouble)),
         Trouble::NotCommitting(_) | Trouble::CommandsFail(..) => ("commits", NoConsensus.because(trouble)),
         // `missing_entries` covers an incomplete log, with or without a leader.
-        Trouble::Restoring | Trouble::LogIncomplete | Trouble::StatesDiffer | _ => return None,
+        Trouble::Restoring | Trouble::LogIncomplete | _ => return None,
     })
 }
 

@@ -48,12 +48,6 @@ pub(super) fn run(inputs: Inputs) -> Result<(), RunError> {
     })
 }
 
-/// Serves with a configuration that a program has loaded, and that is never reloaded.
-pub(crate) fn run_with(config: &Config) -> Result<(), RunError> {
-    let tls = Tls::load(config)?;
-    block_on(async { serve(config, None, tls, Signals::install()?, drop).await })
-}
-
 /// Serves until SIGTERM or SIGINT; a second signal ends the process at once. SIGHUP calls `reload`, which must not block,
 /// and which drops its argument when the reload is done.
 async fn serve(

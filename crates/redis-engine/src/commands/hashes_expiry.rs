@@ -6,22 +6,22 @@ use bytes::Bytes;
 
 use super::expiry::{Time, invalid_time};
 use crate::args::Args;
-use crate::command::{FIELD_EXPIRY, FIRST, GROW, READ, WRITE, large};
+use crate::command::{FIRST, GROW, READ, WRITE, large};
 use crate::db::{Class, Db, Kind};
 use crate::error::{Error, Result};
 use crate::response::{Response, Shape};
 use crate::server::Command;
 
 pub(super) const COMMANDS: &[Command] = &[
-    large("hexpire", -6, GROW | FIELD_EXPIRY, FIRST, |db, args| expire(db, args, Time::SECONDS)),
-    large("hpexpire", -6, GROW | FIELD_EXPIRY, FIRST, |db, args| expire(db, args, Time::MILLISECONDS)),
-    large("hexpireat", -6, GROW | FIELD_EXPIRY, FIRST, |db, args| expire(db, args, Time::UNIX_SECONDS)),
-    large("hpexpireat", -6, GROW | FIELD_EXPIRY, FIRST, |db, args| expire(db, args, Time::UNIX_MILLISECONDS)),
+    large("hexpire", -6, GROW, FIRST, |db, args| expire(db, args, Time::SECONDS)),
+    large("hpexpire", -6, GROW, FIRST, |db, args| expire(db, args, Time::MILLISECONDS)),
+    large("hexpireat", -6, GROW, FIRST, |db, args| expire(db, args, Time::UNIX_SECONDS)),
+    large("hpexpireat", -6, GROW, FIRST, |db, args| expire(db, args, Time::UNIX_MILLISECONDS)),
     large("httl", -5, READ, FIRST, |db, args| ttl(db, args, Time::SECONDS)),
     large("hpttl", -5, READ, FIRST, |db, args| ttl(db, args, Time::MILLISECONDS)),
     large("hexpiretime", -5, READ, FIRST, |db, args| ttl(db, args, Time::UNIX_SECONDS)),
     large("hpexpiretime", -5, READ, FIRST, |db, args| ttl(db, args, Time::UNIX_MILLISECONDS)),
-    large("hpersist", -5, WRITE | FIELD_EXPIRY, FIRST, persist),
+    large("hpersist", -5, WRITE, FIRST, persist),
 ];
 
 const NO_FIELD: i64 = -2;

@@ -5,9 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use redis_resp::{Protocol, Reply};
-use redis_script::{
-    Digest, Exhausted, Flags, Host, Interpreter, Invocation, MAX_INSTRUCTIONS, MAX_MEMORY_BYTES, Version,
-};
+use redis_script::{Digest, Exhausted, Flags, Host, Interpreter, Invocation, MAX_INSTRUCTIONS, MAX_MEMORY_BYTES};
 
 use super::introspection::help;
 use crate::args::Args;
@@ -37,17 +35,15 @@ pub(super) const COMMANDS: &[Command] = &[
 const WRONG_ARITY: Error = Error::fixed("ERR Wrong number of args calling Redis command from script");
 const NO_SUCH_SCRIPT: Error = Error::fixed("NOSCRIPT No matching script. Please use EVAL.");
 
-fn compile(interpreter: &mut Option<Interpreter>, version: Version, digest: Digest, source: &[u8]) -> Result<Flags> {
+fn compile(interpreter: &mut Option<Interpreter>, digest: Digest, source: &[u8]) -> Result<Flags> {
     let interpreter = interpreter.get_or_insert_default();
-    interpreter.set_version(version);
     interpreter.flags(digest).map_or_else(|| interpreter.compile(digest, source).map_err(Error), Ok)
 }
 
 fn eval(server: &mut Server, args: &mut Args<'_>) -> Result {
     let source = args.bytes()?;
     let invocation = invocation(server, Digest::of(source), args)?;
-    let version = server.true_version();
-    let flags = compile(&mut server.interpreter, version, invocation.digest, source)?;
+    let flags = compile(&mut server.interpreter, invocation.digest, source)?;
     let result = run(server, &invocation, flags, args);
 
     // A new source goes to the log, so it waits with its script.
@@ -60,8 +56,7 @@ fn eval(server: &mut Server, args: &mut Args<'_>) -> Result {
 fn evalsha(server: &mut Server, args: &mut Args<'_>) -> Result {
     let invocation = invocation(server, Digest::parse(args.bytes()?).ok_or(NO_SUCH_SCRIPT)?, args)?;
     let source = server.sources.get(&server.db, invocation.digest).ok_or(NO_SUCH_SCRIPT)?;
-    let version = server.true_version();
-    let flags = compile(&mut server.interpreter, version, invocation.digest, source)?;
+    let flags = compile(&mut server.interpreter, invocation.digest, source)?;
     run(server, &invocation, flags, args)
 }
 
@@ -166,7 +161,6 @@ impl Script<'_> {
         if self.is_read_only && has_effects {
             return Err(Error::fixed("ERR Write commands are not allowed from read-only scripts."));
         }
-        self.server.check_level(command)?;
         if !self.may_grow {
             self.server.check_room(command)?;
         }
@@ -215,8 +209,7 @@ impl Host for Script<'_> {
 fn load(server: &mut Server, args: &mut Args<'_>) -> Result {
     let source = args.bytes()?;
     let digest = Digest::of(source);
-    let version = server.true_version();
-    compile(&mut server.interpreter, version, digest, source)?;
+    compile(&mut server.interpreter, digest, source)?;
     if server.is_full() {
         server.sources.cache(digest, source);
     } else {

@@ -7,18 +7,9 @@ use redis_state::names::Action;
 
 use super::core::{Collection, Db};
 use super::layout::{Head, Kind, Number};
-use crate::error::{Error, Result};
-
-const BELOW_LEVEL: Error = Error::fixed(
-    "ERR the expiry of hash fields needs feature level 7; upgrade all nodes, and check the level with `raftctl status`",
-);
+use crate::error::Result;
 
 impl Db {
-    /// A leader of an older release would never let the fields expire.
-    pub(crate) fn check_field_expiry_level(&self) -> Result<()> {
-        if self.draft.allows_field_expiry() { Ok(()) } else { Err(BELOW_LEVEL) }
-    }
-
     /// `None` spares the search for them while no hash has any.
     pub(super) fn deadlines_under(&self, number: Option<Number>) -> Option<FieldDeadlines> {
         self.may_have_field_deadlines.then_some(FieldDeadlines { database: self.database, number: number? })

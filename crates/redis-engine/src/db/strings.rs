@@ -102,9 +102,11 @@ impl Db {
 
     /// Stores the chunks of a string and returns their number, unless the string belongs in its head.
     fn split_if_long(&mut self, key: &[u8], string: &[u8]) -> Option<Number> {
-        if string.len() <= MAX_WHOLE_BYTES || !self.draft.try_use_second_layouts() {
+        if string.len() <= MAX_WHOLE_BYTES {
             return None;
         }
+
+        self.draft.use_second_layouts();
         // The head follows the chunks, and may be in a later entry.
         self.draft.label(Action::Changed, self.database, key);
         let number = self.next_number();

@@ -19,8 +19,6 @@ pub(super) struct Resuming {
     pub(super) is_enabled: bool,
     /// See [`Executor::settled`].
     settled: Progress,
-    /// Whether the feature level lets sessions move.
-    is_allowed: bool,
     patience: Duration,
     /// The gateway whose sessions end with this epoch.
     pub(super) leaving_gateway: Option<u64>,
@@ -62,13 +60,12 @@ impl Executor {
     #[doc(hidden)]
     #[must_use]
     pub fn settled(&self) -> Option<Progress> {
-        self.resuming.is_allowed.then_some(self.resuming.settled)
+        self.resuming.is_enabled.then_some(self.resuming.settled)
     }
 
     /// Call it only when all that is released has been dispatched.
     pub(super) fn note_settled(&mut self) {
         self.resuming.settled = self.committed();
-        self.resuming.is_allowed = self.resuming.is_enabled && self.server.db.draft.allows_sessions();
     }
 
     /// An executor that only reads cannot note its messages in the log, so it vouches for nothing.
@@ -191,16 +188,14 @@ impl Executor {
             // Its last step needs its client, and must say that nobody watches its keys any more.
             self.server.watches.abandon(id);
             self.hold(Batch::KeepOpen);
-            if self.resuming.is_allowed {
-                self.server.receipts.orphan(id, session, self.server.clock.monotonic());
-            }
+            self.server.receipts.orphan(id, session, self.server.clock.monotonic());
         }
         self.remove_client(id);
     }
 
     pub(super) fn outlives_epoch(&self, id: ClientId) -> bool {
         let stays = |session: SessionId| Some(session.gateway) != self.resuming.leaving_gateway;
-        self.resuming.is_allowed && self.session_of(id).is_some_and(stays) && !self.server.leaving.contains(&id)
+        self.resuming.is_enabled && self.session_of(id).is_some_and(stays) && !self.server.leaving.contains(&id)
     }
 
     fn session_of(&self, id: ClientId) -> Option<SessionId> {
@@ -209,13 +204,7 @@ impl Executor {
 
     fn send_farewell(&mut self, id: ClientId, is_clean: bool) {
         let farewell = Farewell { settled: self.resuming.settled.into(), is_clean };
-        let mut dispatch = Dispatch::of_notice(id, Notice::Farewell(farewell));
-
-        // Below the feature level, only a connection for which nothing has run may move.
-        if !is_clean && !self.resuming.is_allowed {
-            dispatch.delivery.close = Some(Close::AfterWriting);
-        }
-        self.resuming.farewells.push(dispatch);
+        self.resuming.farewells.push(Dispatch::of_notice(id, Notice::Farewell(farewell)));
     }
 
     /// When the next jobs are pushed back, because the session that has popped them has not come back.

@@ -115,7 +115,7 @@ impl<'a> Writer<'a> {
     }
 
     pub(super) fn length(&mut self, kind: u8, length: usize) {
-        self.put([&[kind], itoa::Buffer::new().format(length).as_bytes(), b"\r\n"]);
+        self.put([&[kind], length.format_into(&mut core::fmt::NumBuffer::new()).as_bytes(), b"\r\n"]);
     }
 
     fn put<const N: usize>(&mut self, parts: [&[u8]; N]) {

@@ -96,7 +96,7 @@ impl Server {
             let Some(trail) = self.clients.all.get_mut(&id).and_then(|client| client.trail.as_mut()) else { continue };
             trail.may_change_profile = profile.is_transient();
 
-            let encoded = postcard::to_extend(&profile, Vec::with_capacity(trail.profile.len()));
+            let encoded = postcard::serialize_with_flavor(&profile, Vec::with_capacity(trail.profile.len()));
             let encoded = encoded.expect("a vector takes any profile");
             if trail.profile != encoded {
                 trail.profile = encoded.into();

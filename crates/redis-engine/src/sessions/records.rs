@@ -35,7 +35,7 @@ fn as_bytes<S: Serializer>(bytes: &[u8], serializer: S) -> Result<S::Ok, S::Erro
 
 impl Record<'_> {
     pub(crate) fn append_to(&self, records: &mut Vec<u8>) {
-        *records = postcard::to_extend(self, std::mem::take(records)).expect("a vector takes any record");
+        postcard::to_extend(self, records).expect("a vector takes any record");
     }
 }
 

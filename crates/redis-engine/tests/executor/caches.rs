@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use rand_core::{Rng, SeedableRng};
 use rand_pcg::Pcg64Mcg;
-use redis_engine::{Bench, ClientId, Event, Standing};
+use redis_engine::{Bench, ClientEvent, ClientId, Event, Standing};
 use redis_resp::Reply;
 
 use crate::support::{MIB, Talk, bench_with, closures, fill, lines, strings};
@@ -100,8 +100,8 @@ fn an_invalidation_waits_for_the_commit_of_its_change() {
     let id = tracking(&mut bench, "");
     bench.ask(id, "GET key");
     let writer = bench.connect();
-    bench.executor.handle_input(writer, lines("SET key 1").as_slice().into());
-    assert!(bench.executor.flush().deliveries.iter().all(|delivery| delivery.bytes.is_empty()));
+    bench.executor.step(Event::Client(writer, ClientEvent::Input(lines("SET key 1").as_slice().into())));
+    assert!(bench.executor.work().dispatches.iter().all(|dispatch| dispatch.delivery.bytes.is_empty()));
 }
 
 #[test]
@@ -121,7 +121,7 @@ fn an_element_that_is_pushed_back_is_nobodys_own_write() {
     bench.send_unread(worker, "RPUSH jobs a; BLPOP jobs 0");
     let id = tracking(&mut bench, "NOLOOP");
     assert_eq!(bench.ask(id, "LLEN jobs"), ":0");
-    bench.executor.handle_disconnected(worker);
+    bench.executor.step(Event::Client(worker, ClientEvent::Closed));
     assert_eq!(bench.ask(id, "LLEN jobs"), ">2 invalidate *1 jobs :1");
 }
 

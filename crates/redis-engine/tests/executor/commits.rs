@@ -9,10 +9,10 @@ use std::time::Duration;
 use rand_core::{Rng, SeedableRng};
 use rand_pcg::Pcg64Mcg;
 use redis_engine::{
-    Anybody, ClientEvent, ClientId, Clock, Event, Executor, InputBudget, Peer, Request, Session, SessionId, Settings,
-    Setup,
+    Anybody, ClientEvent, ClientId, Clock, Dispatch, Event, Executor, InputBudget, Peer, Request, Session, SessionId,
+    Settings, Setup,
 };
-use redis_state::{Entry, FIELD_EXPIRY_LEVEL, State};
+use redis_state::{Entry, State};
 
 use crate::support::{lines, text};
 
@@ -51,7 +51,6 @@ impl Node {
     pub(crate) fn with(settings: Settings) -> Self {
         let (mut state, clock) = (State::default(), TestClock::default());
         clock.now.set(Duration::from_secs(1));
-        state.set_feature_level(FIELD_EXPIRY_LEVEL);
         let epoch = state.apply(&Entry::Begin.encode()).epoch;
         let budget = InputBudget::within(settings.buffer_bytes);
 
@@ -66,16 +65,16 @@ impl Node {
     }
 
     pub(crate) fn flush(&mut self) {
-        let actions = self.executor.flush();
+        let actions = self.executor.work();
         self.requests.extend(actions.requests);
-        for delivery in actions.deliveries {
+        for Dispatch { delivery, .. } in actions.dispatches {
             self.credit_bytes[delivery.client.0 as usize] += delivery.credit_bytes;
             self.received[delivery.client.0 as usize].extend(delivery.bytes);
         }
     }
 
     pub(crate) fn send(&mut self, client: u64, requests: &str) {
-        self.executor.handle_input(ClientId(client), lines(requests).as_slice().into());
+        self.executor.step(Event::Client(ClientId(client), ClientEvent::Input(lines(requests).as_slice().into())));
         self.flush();
     }
 
@@ -86,7 +85,7 @@ impl Node {
             Request::Propose { entry, .. } => self.state.apply(entry),
             Request::Read { .. } => self.state.progress(),
         };
-        self.executor.handle_answer(&request, (!is_answer_lost).then_some(progress));
+        self.executor.step(Event::Answer(request, (!is_answer_lost).then_some(progress)));
         self.flush();
     }
 
@@ -95,7 +94,7 @@ impl Node {
     }
 
     fn fail(&mut self, index: usize) {
-        self.executor.handle_answer(&self.requests.remove(index), None);
+        self.executor.step(Event::Answer(self.requests.remove(index), None));
         self.flush();
     }
 
@@ -306,7 +305,10 @@ fn an_executor_without_an_epoch_reads_only_until_anybody_writes() {
     let clock = Box::new(node.clock.clone());
     let setup = Setup { is_read_only: true, ..Setup::default() };
     node.executor = Executor::start(node.state.read_only_draft(), Settings::default(), clock, 1, setup);
-    node.executor.handle_connected(ClientId(1), Peer { address: ([127, 0, 0, 1], 1).into(), user: Arc::new(Anybody) });
+    node.executor.step(Event::Client(
+        ClientId(1),
+        ClientEvent::opened(Peer { address: ([127, 0, 0, 1], 1).into(), user: Arc::new(Anybody) }, None),
+    ));
     node.executor.step(Event::DiskFull(false));
     node.send(1, "LLEN jobs; LPOP jobs");
     assert_eq!(node.asked(), [0]);

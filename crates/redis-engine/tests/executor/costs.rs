@@ -1,7 +1,6 @@
-//! What long strings and large deletions cost a follower, and how they behave around feature level 6.
+//! What long strings and large deletions cost a follower, and how strings without chunks get them.
 
 use redis_engine::Bench;
-use redis_state::{FEATURE_LEVEL, LARGE_VALUES_LEVEL};
 
 use crate::support::{Talk, bench_with, stored};
 
@@ -29,10 +28,12 @@ fn longest_value(bench: &Bench) -> usize {
     stored(bench).iter().map(|(_, value)| value.len()).max().unwrap()
 }
 
-fn at_level_5() -> Bench {
-    let mut bench = Bench::default();
-    bench.set_feature_level(FEATURE_LEVEL);
-    bench
+/// Stores a string of zeros in one pair, as feature level 5 did.
+fn store_whole(bench: &mut Bench, name: &str, size_bytes: usize) {
+    bench.run(&format!("SET {name} placeholder EX 50"));
+    let (key, value) = stored(bench).into_iter().find(|(_, value)| value.starts_with(b"placeholder")).unwrap();
+
+    bench.store_pair(&key, &[&vec![0; size_bytes], value.strip_prefix(b"placeholder").unwrap()].concat());
 }
 
 #[test]
@@ -46,23 +47,24 @@ fn a_small_change_of_a_long_string_costs_what_it_touches() {
 }
 
 #[test]
-fn an_old_string_gets_its_chunks_with_the_first_change_after_the_level_has_risen() {
+fn an_old_string_gets_its_chunks_with_the_first_change() {
     for request in SMALL_CHANGES {
-        let mut benches = [at_level_5(), at_level_5()];
-        benches.iter_mut().for_each(|bench| _ = bench.run("SET long start EX 50; SETRANGE long 999999 x"));
-        let [held, raised] = &mut benches;
-        raised.set_feature_level(LARGE_VALUES_LEVEL);
+        let [mut old, mut new] = [Bench::default(), Bench::default()];
+        store_whole(&mut old, "long", 1_000_000);
+        new.run("SETBIT long 7999999 0; EXPIRE long 50");
+        assert!(longest_value(&old) > 1_000_000);
+
         let requests = format!("GETRANGE long 0 9; {request}; TTL long; GET long");
-        assert!(held.run(&requests) == raised.run(&requests), "{request}");
-        assert!(longest_value(held) > 1_000_000 && longest_value(raised) < 8_192, "{request}");
+        assert!(old.run(&requests) == new.run(&requests), "{request}");
+        assert!(longest_value(&old) < 8_192, "{request}");
     }
 }
 
 #[test]
 fn a_transaction_may_change_more_old_strings_than_it_could_split() {
-    let mut bench = at_level_5();
-    (0..5).for_each(|key| _ = bench.run(&format!("SETRANGE {key} 14000000 x")));
-    bench.set_feature_level(LARGE_VALUES_LEVEL);
+    let mut bench = Bench::default();
+    (0..5).for_each(|key| store_whole(&mut bench, &key.to_string(), 14_000_000));
+
     let replies = bench.run("MULTI; EXPIRE 0 9; EXPIRE 1 9; EXPIRE 2 9; EXPIRE 3 9; EXPIRE 4 9; EXEC");
     assert!(replies.ends_with("*5 :1 :1 :1 :1 :1"), "{replies}");
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use redis_engine::{Bench, ClientId, Event, Reason};
+use redis_engine::{Bench, ClientEvent, ClientId, Event, Reason};
 use redis_resp::Reply;
 
 use crate::support::{MIB, Talk, bench_with, client_bytes, closures, fill, stored_data, strings};
@@ -129,8 +129,8 @@ fn a_committed_reply_outlasts_its_epoch_and_nothing_else_does() {
     // A session would move to the next executor.
     let [id, idle] = [(); 2].map(|()| bench.connect_without_session());
     bench.send_unread(id, "LPOP k 9999; PING");
-    bench.executor.handle_input(idle, b"INCR n\r\n"[..].into());
-    assert_eq!(bench.executor.flush().requests.len(), 1);
+    bench.executor.step(Event::Client(idle, ClientEvent::Input(b"INCR n\r\n"[..].into())));
+    assert_eq!(bench.executor.work().requests.len(), 1);
     bench.executor.step(Event::Ended(Reason::STOPPING));
     let late = bench.connect_without_session();
     assert_eq!([bench.ask(idle, ""), bench.ask(late, "GET n")], ["", ""]);
@@ -151,7 +151,7 @@ fn a_receipt_after_a_listing_waits_for_its_own_reply() {
     while bench.run("LLEN k") == ":4000" {
         bench.read_once(id);
     }
-    bench.executor.handle_written(id, 4_000_000);
+    bench.executor.step(Event::Client(id, ClientEvent::Written { bytes: 4_000_000, has_arrived: true }));
     pass(&mut bench, 1);
     bench.fail_over();
     assert_eq!(bench.run("LLEN k"), ":4000");

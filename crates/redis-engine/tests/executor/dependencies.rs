@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use redis_engine::Request;
+use redis_engine::{ClientEvent, Event, Request};
 
 use crate::commits::Node;
 
@@ -157,7 +157,10 @@ fn replies_wait_for_earlier_requests_of_their_connection() {
 fn the_next_reply_to_a_worker_waits_until_its_receipt_is_deleted() {
     let mut node = with_data();
     assert_eq!(awaited_by(&mut node, "BLPOP l 0"), Awaited::Commit);
-    node.executor.handle_written(redis_engine::ClientId(1), "*2 $1 l $1 a ".replace(' ', "\r\n").len() as u64);
+    node.executor.step(Event::Client(
+        redis_engine::ClientId(1),
+        ClientEvent::Written { bytes: "*2 $1 l $1 a ".replace(' ', "\r\n").len() as u64, has_arrived: true },
+    ));
     assert_eq!(awaited_by(&mut node, "PING"), Awaited::Commit);
 }
 

@@ -1,12 +1,12 @@
-//! Hash fields that expire: at a lookup, in the background, on a full disk, and around feature level 7.
+//! Hash fields that expire: at a lookup, in the background, and on a full disk.
 
 use std::time::Duration;
 
 use redis_engine::{Bench, Event, Standing};
+use redis_state::Snapshot;
 use redis_state::usage::Cursor;
-use redis_state::{FIELD_EXPIRY_LEVEL, Snapshot};
 
-use crate::support::{Talk, stored, stored_data};
+use crate::support::{Talk, stored};
 use crate::users::user;
 
 /// So soon after a request, nothing expires in the background yet.
@@ -21,21 +21,10 @@ fn with_hash() -> Bench {
 }
 
 #[test]
-fn the_commands_and_the_version_follow_the_feature_level() {
-    let versions = "HELLO; EVAL 'return redis.REDIS_VERSION' 0";
-    let mut bench = Bench::default();
-    bench.set_feature_level(FIELD_EXPIRY_LEVEL - 1);
-    assert_eq!(bench.run(versions).matches("7.2.4").count(), 2);
+fn the_server_and_its_scripts_state_the_version_that_has_these_commands() {
+    let replies = Bench::default().run("HELLO; EVAL 'return redis.REDIS_VERSION' 0");
 
-    assert!(bench.run("MULTI; HSET h a 1; HEXPIRE h 9 FIELDS 1 a; EXEC").contains("needs feature level 7"));
-    assert_eq!(stored_data(&bench), []);
-    let script = r#"EVAL "redis.call('hset', 'h', 'a', 1) return redis.call('hexpire', 'h', 9, 'fields', 1, 'a')" 0"#;
-    assert!(bench.run(script).contains("needs feature level 7"));
-    assert_eq!(bench.run("HTTL h FIELDS 1 a"), "*1 :-1");
-
-    bench.set_feature_level(FIELD_EXPIRY_LEVEL);
-    assert_eq!(bench.run(script), "*1 :1");
-    assert_eq!(bench.run(versions).matches("7.4.0").count(), 2);
+    assert_eq!(replies.matches("7.4.0").count(), 2);
 }
 
 /// Release 0.1.4 refuses that version.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use redis_engine::{Anybody, ClientId, Peer, Settings, WINDOW_BYTES};
+use redis_engine::{Anybody, ClientEvent, ClientId, Event, Peer, Settings, WINDOW_BYTES};
 
 use crate::commits::Node;
 use crate::support::lines;
@@ -64,8 +64,11 @@ fn a_round_is_longer_while_many_clients_wait() {
     for (clients, commands) in [(1, 10), (100, 50), (1_000, 100)] {
         let mut node = Node::new();
         for id in (2..).take(clients).map(ClientId) {
-            node.executor.handle_connected(id, Peer { address: ([127, 0, 0, 1], 1).into(), user: Arc::new(Anybody) });
-            node.executor.handle_input(id, "INCR n\r\n".repeat(200).as_str().into());
+            node.executor.step(Event::Client(
+                id,
+                ClientEvent::opened(Peer { address: ([127, 0, 0, 1], 1).into(), user: Arc::new(Anybody) }, None),
+            ));
+            node.executor.step(Event::Client(id, ClientEvent::Input("INCR n\r\n".repeat(200).as_str().into())));
         }
         node.clock.step.set(Duration::from_micros(100));
         node.flush();

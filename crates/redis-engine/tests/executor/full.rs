@@ -75,7 +75,7 @@ fn a_worker_can_load_its_scripts_without_adding_to_the_store() {
 #[test]
 fn a_full_node_refuses_whatever_the_quota() {
     let mut bench = Bench::default();
-    bench.executor.set_cluster(Cluster { is_full: true, ..Cluster::default() });
+    bench.executor.step(Event::Cluster(Box::new((Cluster { is_full: true, ..Cluster::default() }, None))));
     assert_eq!(bench.run("SET a 1; DEL a"), format!("-{OOM} :0"));
 }
 

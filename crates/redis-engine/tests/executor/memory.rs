@@ -1,6 +1,6 @@
 //! The memory of connections is counted as it is, and a shortage delays clients instead of closing them.
 
-use redis_engine::{Bench, ClientId, Settings, WINDOW_BYTES};
+use redis_engine::{Bench, ClientEvent, ClientId, Event, Settings, WINDOW_BYTES};
 
 use crate::commits::Node;
 use crate::support::{MIB, Talk, bench_with, client_bytes, closures, ending_in};
@@ -89,7 +89,8 @@ fn large_requests_that_do_not_fit_together_are_received_in_turn() {
     let mut sent_bytes = [0; 2];
     for client in (0..2).cycle().take(200) {
         let end = request.len().min(node.credit_bytes[client] + WINDOW_BYTES);
-        node.executor.handle_input(ClientId(client as u64), request[sent_bytes[client]..end].into());
+        node.executor
+            .step(Event::Client(ClientId(client as u64), ClientEvent::Input(request[sent_bytes[client]..end].into())));
         sent_bytes[client] = end;
         node.flush();
         node.settle();

@@ -1,6 +1,6 @@
 //! `MONITOR` with users, commits and limits. Its format is compared with that of Redis in `tests/redis`.
 
-use redis_engine::{Bench, ClientId, Event, Standing};
+use redis_engine::{Bench, ClientEvent, ClientId, Event, Standing};
 
 use crate::commits::Node;
 use crate::support::{MIB, Talk, bench_with, closures, ending_in};
@@ -47,7 +47,7 @@ fn no_password_is_shown_even_in_a_malformed_request() {
     let monitor = monitor_of(bench);
     let id = bench.connect_as(user(Standing::Anonymous));
     bench.ask(id, "AUTH worker secret");
-    bench.executor.handle_login(id, Ok(user(Standing::Root)));
+    bench.executor.step(Event::Client(id, ClientEvent::LoggedIn(Ok(user(Standing::Root)))));
     assert_eq!(shown(bench, monitor), ["AUTH (redacted) (redacted)"]);
 
     bench.run("HELLO AUTH a secret; HELLO 3 a secret; HELLO 3 AUTH setname secret; MULTI; AUTH secret; EXEC");
@@ -64,7 +64,7 @@ fn only_root_monitors_and_only_while_it_is_root() {
     let root = bench.connect_as(user(Standing::Root));
     assert_eq!(bench.ask(root, "MONITOR; AUTH worker secret"), "+OK");
     assert!(bench.run("CLIENT LIST").contains("flags=O"));
-    bench.executor.handle_login(root, Ok(user(Standing::Restricted)));
+    bench.executor.step(Event::Client(root, ClientEvent::LoggedIn(Ok(user(Standing::Restricted)))));
     bench.run("SET a secret");
     assert_eq!(bench.ask(root, ""), "+OK");
     assert_eq!(closures(&mut bench), [("revoked", 1)]);

@@ -5,10 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use redis_engine::{
-    Anybody, ClientEvent, ClientId, Event, Executor, InputBudget, Peer, Request, Session, SessionId, Settings, Setup,
+    Anybody, ClientEvent, ClientId, Dispatch, Event, Executor, InputBudget, Peer, Request, Session, SessionId,
+    Settings, Setup,
 };
 use redis_resp::Reply;
-use redis_state::{Entry, FIELD_EXPIRY_LEVEL, State};
+use redis_state::{Entry, State};
 
 use crate::commits::TestClock;
 use crate::support::text;
@@ -70,7 +71,6 @@ impl Rig {
     pub(crate) fn new(settings: Settings) -> Self {
         let mut state = State::default();
         let clock = TestClock::default();
-        state.set_feature_level(FIELD_EXPIRY_LEVEL);
         let epoch = state.apply(&Entry::Begin.encode()).epoch;
         let setup = Setup { patience: Some(Duration::ZERO), ..Setup::default() };
 
@@ -99,7 +99,7 @@ impl Rig {
         let peer = Peer { address: ([127, 0, 0, 1], 1).into(), user: Arc::new(Anybody) };
         let (ticket, _) = Session::new(SessionId { gateway: 1, connection: id.0 }, InputBudget::within(0)).attach(1);
         self.executor.step(Event::Client(id, ClientEvent::opened(peer, Some(ticket))));
-        self.executor.handle_input(id, encode(requests).as_slice().into());
+        self.executor.step(Event::Client(id, ClientEvent::Input(encode(requests).as_slice().into())));
         self.flush();
         id
     }
@@ -130,20 +130,20 @@ impl Rig {
             if let Request::Propose { entry, .. } = &request {
                 self.state.apply(entry);
             }
-            self.executor.handle_answer(&request, Some(self.state.progress()));
+            self.executor.step(Event::Answer(request, Some(self.state.progress())));
         }
     }
 
     fn time_out_due(&mut self, now: Duration) {
         for (_, id) in self.timeouts.extract_if(..=(now, ClientId(u64::MAX)), |_| true) {
             self.calls.get_mut(&id).unwrap().has_left = true;
-            self.executor.handle_input_ended(id);
+            self.executor.step(Event::Client(id, ClientEvent::InputEnded));
         }
     }
 
     fn flush(&mut self) {
         let now = self.now();
-        let actions = self.executor.flush();
+        let actions = self.executor.work();
 
         for request in actions.requests {
             let mut due = now + ROUND_TRIP;
@@ -155,14 +155,14 @@ impl Rig {
             self.asked.insert(self.asked.partition_point(|(other, _)| *other <= due), (due, request));
         }
 
-        for delivery in actions.deliveries {
+        for Dispatch { delivery, .. } in actions.dispatches {
             let call = self.calls.get_mut(&delivery.client).unwrap();
             if !call.has_left && !delivery.bytes.is_empty() {
                 call.received.extend(delivery.bytes);
                 call.answered_at = call.is_complete().then_some(now);
             }
             if delivery.close.is_some() {
-                self.executor.handle_disconnected(delivery.client);
+                self.executor.step(Event::Client(delivery.client, ClientEvent::Closed));
             }
         }
     }

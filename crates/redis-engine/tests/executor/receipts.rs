@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use redis_engine::{Bench, ClientId};
+use redis_engine::{Bench, ClientEvent, ClientId, Event};
 
 use crate::support::{Talk, bench_with, stored};
 
@@ -32,7 +32,7 @@ fn a_disconnect_pushes_back_only_the_elements_of_that_client() {
     let (mut bench, worker) = after_unread(Bench::default(), POPS);
     let other = bench.connect();
     bench.send_unread(other, "BLPOP jobs 0");
-    bench.executor.handle_disconnected(worker);
+    bench.executor.step(Event::Client(worker, ClientEvent::Closed));
     assert_eq!(bench.run("LRANGE jobs 0 -1"), "*4 a b c e");
 }
 
@@ -51,7 +51,7 @@ fn a_receipt_is_deleted_a_moment_after_the_last_byte_of_its_reply_is_written() {
     let reply_bytes = "*2\r\n$4\r\njobs\r\n$1\r\na\r\n".len() as u64;
     for (written_bytes, left) in [(reply_bytes - 1, ":5"), (reply_bytes, ":4"), (2 * reply_bytes, ":3")] {
         let (mut bench, worker) = after_unread(Bench::default(), "BLPOP jobs 0; BLPOP jobs 0");
-        bench.executor.handle_written(worker, written_bytes);
+        bench.executor.step(Event::Client(worker, ClientEvent::Written { bytes: written_bytes, has_arrived: true }));
         bench.advance(GRACE);
         bench.fail_over();
         assert_eq!(bench.run("LLEN jobs"), left);
@@ -68,11 +68,11 @@ fn a_queue_that_was_worked_off_leaves_nothing() {
 
 #[test]
 fn a_written_receipt_stays_until_its_client_goes_on() {
-    type Event = fn(&mut Bench, ClientId);
-    let events: [(Event, _); 3] = [
+    type Action = fn(&mut Bench, ClientId);
+    let events: [(Action, _); 3] = [
         (|bench, _| bench.advance(GRACE / 2), ":5"),
         (|bench, id| bench.send_unread(id, "PING"), ":4"),
-        (|bench, id| bench.executor.handle_input_ended(id), ":4"),
+        (|bench, id| bench.executor.step(Event::Client(id, ClientEvent::InputEnded)), ":4"),
     ];
     for (event, left) in events {
         let (mut bench, worker) = after_unread(Bench::default(), "BLPOP jobs 0");
@@ -90,7 +90,7 @@ fn a_returned_element_goes_to_the_next_waiter_with_a_new_receipt() {
     let [first, second] = [bench.connect(), bench.connect()];
     [first, second].into_iter().for_each(|id| bench.send_unread(id, "SELECT 7; BRPOP jobs 0"));
     bench.run("SELECT 7; LPUSH jobs a");
-    bench.executor.handle_disconnected(first);
+    bench.executor.step(Event::Client(first, ClientEvent::Closed));
     assert_eq!(bench.run("SELECT 7; LLEN jobs"), "+OK :0");
     assert_eq!(bench.executor.statistics().blocked_clients, 0);
     bench.fail_over();
@@ -102,7 +102,7 @@ fn a_worker_that_has_closed_its_half_gets_no_element() {
     let mut bench = Bench::default();
     let worker = bench.connect();
     bench.send_unread(worker, "BLPOP jobs 0");
-    bench.executor.handle_input_ended(worker);
+    bench.executor.step(Event::Client(worker, ClientEvent::InputEnded));
     assert_eq!(bench.run("RPUSH jobs a; LLEN jobs"), ":1 :1");
     assert!(bench.closed.contains(&worker));
 }
@@ -135,7 +135,7 @@ fn nothing_returns_after_a_flush_or_into_another_type() {
     for (change, kind) in [("FLUSHDB", "+none"), ("SET jobs 1", "+string")] {
         let (mut bench, worker) = after_unread(Bench::default(), POPS);
         bench.run(change);
-        bench.executor.handle_disconnected(worker);
+        bench.executor.step(Event::Client(worker, ClientEvent::Closed));
         assert_eq!(bench.run("TYPE jobs; DEL other jobs").split(' ').next(), Some(kind));
         assert_eq!(stored(&bench), []);
     }

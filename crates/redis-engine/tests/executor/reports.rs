@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use redis_engine::{Auditing, Bench, Event, Executor, Finished, Reason, Reporting, SlowRequest, Standing, Usage};
+use redis_engine::{
+    Auditing, Bench, ClientEvent, Event, Executor, Finished, Reason, Reporting, SlowRequest, Standing, Usage,
+};
 
 use crate::commits::Node;
 use crate::support::Talk;
@@ -126,7 +128,7 @@ fn the_usage_of_a_connection_is_reported_when_it_has_changed() {
     let id = bench.connect_as(user(Standing::Anonymous));
     bench.ask(id, "AUTH worker secret");
     assert_eq!(bench.executor.take_usages(), [(id, Usage { requests: 1, ..Usage::default() })]);
-    bench.executor.handle_login(id, Ok(user(Standing::Root)));
+    bench.executor.step(Event::Client(id, ClientEvent::LoggedIn(Ok(user(Standing::Root)))));
     bench.ask(id, "SET key value; GET key; SUBSCRIBE a b");
     let idle = Duration::from_secs(2);
     bench.advance(idle);

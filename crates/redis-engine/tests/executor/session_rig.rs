@@ -56,7 +56,6 @@ pub(crate) fn peer() -> Peer {
 }
 
 fn begin(state: &mut State, clock: &Manual) -> Executor {
-    state.set_feature_level(7);
     let epoch = state.apply(&Entry::Begin.encode()).epoch;
 
     let setup = Setup { patience: Some(PATIENCE), ..Setup::default() };

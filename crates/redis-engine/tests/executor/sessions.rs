@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use redis_engine::{ClientEvent, ClientId, Event, Reason};
+use redis_engine::{ClientEvent, ClientId, Event};
 
 use crate::session_rig::{PATIENCE, Rig, peer};
 use crate::support::{MIB, ending_in, lines};
@@ -73,7 +73,7 @@ fn a_link_that_was_given_up_brings_no_input() {
 
     rig.executor.step(Event::Client(ClientId(99), ClientEvent::opened(peer(), Some(late_ticket))));
     for id in [former, ClientId(99)] {
-        rig.executor.handle_input(id, lines("INCR n").as_slice().into());
+        rig.executor.step(Event::Client(id, ClientEvent::Input(lines("INCR n").as_slice().into())));
     }
     assert_eq!(rig.ask(0, "GET n"), "2");
 }
@@ -173,11 +173,9 @@ fn a_batch_that_a_large_deletion_has_split_is_not_repeated() {
 }
 
 #[test]
-fn a_client_keeps_its_id_and_its_scripts_from_before_the_level_rose() {
+fn a_client_keeps_its_id_and_its_scripts_through_failovers() {
     let mut rig = Rig::with_connections(1);
-    rig.state.set_feature_level(6);
     assert_eq!(rig.ask(0, "CLIENT ID; EVAL \"return 1\" 0"), ":1 :1");
-    rig.state.set_feature_level(7);
     rig.ask(0, "PING");
     for _ in 0..2 {
         rig.crash();
@@ -268,7 +266,7 @@ fn a_job_stays_with_a_worker_that_comes_back_and_only_with_that() {
         assert_eq!(rig.ask(0, "LRANGE jobs 0 -1"), "*2 b c");
 
         // Its host has never acknowledged the job.
-        rig.executor.handle_disconnected(rig.connections[0].id);
+        rig.executor.step(Event::Client(rig.connections[0].id, ClientEvent::Closed));
         rig.connect();
         assert_eq!(rig.ask(2, "LRANGE jobs 0 -1"), "*3 a b c");
     }
@@ -382,18 +380,6 @@ fn a_message_stays_in_doubt_through_an_executor_that_hands_over() {
     assert_eq!([rig.resume(0), rig.resume(1), rig.read(0)], ["", "closed", ""]);
 }
 
-#[test]
-fn below_the_feature_level_connections_end_with_their_epoch() {
-    let mut rig = Rig::with_connections(2);
-    rig.state.set_feature_level(6);
-    rig.ask(0, "PING");
-    rig.resume(1);
-    rig.executor.step(Event::Ended(Reason::STOPPING));
-
-    assert_eq!(rig.read(0), "closed");
-    assert_eq!(rig.closed, ["relay_lost", "stopping"]);
-}
-
 /// Nodes of different releases read these bytes.
 #[test]
 fn notes_and_tickets_are_frozen() {
@@ -408,7 +394,7 @@ fn notes_and_tickets_are_frozen() {
     assert_eq!(rig.entries[0][14..][..note.len()], note);
 
     let expected = [b"\0\x01\x09\x01\x48\x48", profile, b"\x01", blocked, b"\0\x53\0\0\0"].concat();
-    assert_eq!(postcard::to_allocvec(&ticket).unwrap(), expected);
+    assert_eq!(postcard::to_vec(&ticket).unwrap(), expected);
 }
 
 /// The comparison with Redis and the fuzzer rely on this.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use redis_engine::ClientId;
+use redis_engine::{ClientEvent, ClientId, Event};
 
 use crate::commits::Node;
 
@@ -107,7 +107,7 @@ fn other_clients_get_their_turn_within_a_pipeline_of_slow_requests() {
 #[test]
 fn a_client_that_a_round_has_not_reached_keeps_its_place() {
     let node = &mut node_after("PING");
-    node.executor.handle_input(ClientId(0), "INCR".into());
+    node.executor.step(Event::Client(ClientId(0), ClientEvent::Input("INCR".into())));
     node.send(1, "INCR n");
 
     assert_eq!(ask(node, 0, " n"), ":2");

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use redis_engine::{Bench, ClientId, Login, Right, Standing, User};
+use redis_engine::{Bench, ClientEvent, ClientId, Event, Login, Right, Standing, User};
 
 use crate::support::{Talk, stored, strings};
 
@@ -191,7 +191,7 @@ fn commands_for_the_whole_server_need_root() {
 fn verify(bench: &mut Bench, is_right: bool) -> [bytes::Bytes; 2] {
     let Login { client, user: name, password } = bench.logins.pop().unwrap();
     let result = if is_right { Ok(user(Standing::Restricted) as _) } else { Err(Login::WRONG_PASSWORD.into()) };
-    bench.executor.handle_login(client, result);
+    bench.executor.step(Event::Client(client, ClientEvent::LoggedIn(result)));
     [name, password]
 }
 
@@ -227,7 +227,7 @@ fn a_login_may_outlast_its_connection_and_cannot_be_queued() {
     assert!(bench.ask(id, "MULTI; AUTH a b; EXEC").ends_with("cannot be verified inside MULTI; log in first"));
     assert!(bench.logins.is_empty());
     bench.ask(id, "AUTH a b; INCR own");
-    bench.executor.handle_disconnected(id);
+    bench.executor.step(Event::Client(id, ClientEvent::Closed));
     verify(&mut bench, true);
     assert_eq!(bench.run("GET own"), "1");
 }

@@ -21,9 +21,6 @@ use crate::node::{self, Node};
 use crate::upstream::{Event, Events, MAX_EVENTS, Mailbox, Opening, Settled};
 use crate::window::Advance;
 
-/// A leader up to release 0.1.3 sends no probes. At the end of its epoch, it closes even a client that does not read within a third
-/// of this time.
-const MAX_SILENCE_AT_END: Duration = Duration::from_secs(30);
 /// A link's advance is at most one of so many shares of the buffers. That is a quarter of what the executor lets wait for its turn.
 const ADVANCE_SHARES: usize = 32;
 /// What waits for a link may take one of so many shares, as at the executor. Beyond that no socket is read.
@@ -42,9 +39,9 @@ pub(crate) struct Link {
     writer: WriteHalf<Stream>,
     socket: Socket,
     pub(crate) gauge: Rc<Gauge>,
-    /// `None` if the leader's release knows no sessions.
+    /// `None` if the leader's connections have no sessions.
     pub(crate) settled: Option<Settled>,
-    /// For how long the leader's executor had served when it greeted this link; zero if its release does not say.
+    /// For how long the leader's executor had served when it greeted this link.
     pub(crate) executor_age: Duration,
 }
 
@@ -78,17 +75,14 @@ impl Link {
         let greeted_at = Instant::now();
         frames::send(&mut writer, &mut out).await?;
         let mut reader = Reader::new(reader);
-        let mut frame = reader.next().await?;
-        let executor_age = frames::age_in(&frame.1);
-        if executor_age.is_some() {
-            frame = reader.next().await?;
-        }
+        let executor_age = frames::age_in(&reader.next::<Down>().await?.1);
+        let executor_age = executor_age.ok_or_else(|| invalid("the leader's first frame is no greeting"))?;
 
-        match frame {
+        match reader.next().await? {
             (Down::Ready, payload) => {
                 let settled = frames::settled_in(&payload).map(|settled| Settled::new(settled.into()));
                 let gauge = Rc::new(Gauge::new(&socket, Some(greeted_at.elapsed())));
-                Ok(Self { reader, writer, socket, gauge, settled, executor_age: executor_age.unwrap_or_default() })
+                Ok(Self { reader, writer, socket, gauge, settled, executor_age })
             }
             (Down::Delivery { .. } | Down::Notice, _) => Err(invalid("the leader's first frame is a delivery")),
         }
@@ -129,8 +123,6 @@ async fn wait_for_loss(
     ending: &CancellationToken,
 ) -> io::Error {
     let limit = silence::limit(node::patience(&*leader.node), gauge);
-    // A leader that has announced its end is not busy, and another one waits for its clients.
-    let limit_at_end = if gauge.has_echo() { limit } else { MAX_SILENCE_AT_END };
     // A proxy acknowledges what it cannot deliver. But a leader that can greet a second link could have sent a heartbeat on this one.
     let is_bypassed = async {
         sleep(limit).await;
@@ -141,8 +133,9 @@ async fn wait_for_loss(
     };
     tokio::select! {
         error = silence::of_host(socket, limit) => error,
-        () = is_bypassed, if gauge.has_echo() => silence::error("it answers another connection, and has sent nothing on this one", limit),
-        () = sleep(limit_at_end), if ending.is_cancelled() => silence::error("it has sent nothing", limit_at_end),
+        () = is_bypassed => silence::error("it answers another connection, and has sent nothing on this one", limit),
+        // A leader that has announced its end is not busy, and another one waits for its clients.
+        () = sleep(limit), if ending.is_cancelled() => silence::error("it has sent nothing", limit),
     }
 }
 

@@ -22,19 +22,19 @@ const MAX_FRAME_BYTES: usize = 2 * MAX_PAYLOAD_BYTES;
 const READ_BYTES: usize = 64 << 10;
 
 /// The payload of an [`Up::Heartbeat`] from a follower that is about to stop, and of a second [`Down::Ready`] from a leader whose
-/// epoch ends. The leader then closes the link's connections one by one. Release 0.1.2 ignores both frames.
+/// epoch ends. The leader then closes the link's connections one by one.
 pub(super) const ENDING: &[u8] = b"ending";
-/// Begins the payload of a further [`Down::Ready`] that has the usage of a connection. Release 0.1.2 ignores that too.
+/// Begins the payload of a further [`Down::Ready`] that has the usage of a connection.
 const USAGE: &[u8] = b"usage";
 
-/// Begin the payloads of an [`Up::Heartbeat`] or a further [`Down::Ready`] with a [`Signal`]. Releases up to 0.1.3 ignore them.
+/// Begin the payloads of an [`Up::Heartbeat`] or a further [`Down::Ready`] with a [`Signal`].
 const PROBE: &[u8] = b"probe";
 const ECHO: &[u8] = b"echo";
 
-/// Begins the payload of a [`Down::Ready`] from a leader that knows sessions. Releases up to 0.1.4 ignore it.
+/// Begins the payload of a [`Down::Ready`] from a leader that knows sessions.
 const SETTLED: &[u8] = b"settled";
 /// As the payload of [`Up::Hello`], it asks for how long the executor has served. It also begins the payload of the answer, which
-/// is the leader's first frame then. Releases up to 0.1.5 ignore the question.
+/// is the leader's first frame then.
 pub(super) const AGE: &[u8] = b"age";
 /// A ticket has all subscriptions of its connection, so it may be as large as the executor's buffers.
 const MAX_PREFACE_BYTES: usize = 1 << 30;
@@ -67,7 +67,7 @@ pub(super) enum Up {
     },
     /// Shows that the follower still runs.
     Heartbeat,
-    /// The payload says where. Release 0.1.2 neither sends nor reads it.
+    /// The payload says where.
     Opened(u64, Caller),
     /// The payload is the input.
     Input(u64),
@@ -104,7 +104,7 @@ impl Preface {
             return put(header, short, out);
         }
 
-        let long = postcard::to_extend(value, Vec::new()).expect("a vector takes any value");
+        let long = postcard::to_vec(value).expect("a vector takes any value");
         long.chunks(MAX_PAYLOAD_BYTES).for_each(|piece| put(header, piece, out));
     }
 
@@ -128,7 +128,7 @@ pub(super) fn invalid(what: &str) -> io::Error {
 pub(super) fn put(header: &impl Serialize, payload: &[u8], out: &mut Vec<u8>) {
     let start = out.len();
     out.extend([0; 4]);
-    *out = postcard::to_extend(header, std::mem::take(out)).expect("a vector takes any header");
+    postcard::to_extend(header, out).expect("a vector takes any header");
     out.extend_from_slice(payload);
     let length = (out.len() - start - 4) as u32;
     out.iter_mut().skip(start).zip(length.to_le_bytes()).for_each(|(byte, of_length)| *byte = of_length);
@@ -138,7 +138,7 @@ pub(super) fn put(header: &impl Serialize, payload: &[u8], out: &mut Vec<u8>) {
 pub(super) fn put_usage(client: u64, usage: Usage, out: &mut Vec<u8>) {
     let Usage { user, requests, written_bytes, subscriptions, idle } = usage;
     let fields = (client, user, requests, written_bytes, subscriptions, idle.as_millis() as u64);
-    let payload = postcard::to_extend(&fields, USAGE.to_vec()).expect("a vector takes any fields");
+    let payload = postcard::serialize_with_flavor(&fields, USAGE.to_vec()).expect("a vector takes any fields");
     put(&Down::Ready, &payload, out);
 }
 
@@ -176,7 +176,7 @@ pub(super) fn put_signal(header: &impl Serialize, signal: Signal, out: &mut Vec<
         Signal::Probe(probe) => (PROBE, probe),
         Signal::Echo(probe) => (ECHO, probe),
     };
-    let payload = postcard::to_extend(&probe, name.to_vec()).expect("a vector takes any fields");
+    let payload = postcard::serialize_with_flavor(&probe, name.to_vec()).expect("a vector takes any fields");
     put(header, &payload, out);
 }
 
@@ -189,7 +189,7 @@ pub(super) fn signal_in(payload: &[u8]) -> Option<Signal> {
 /// The payload of an [`Up::Opened`]. The clients of a sentinel are never relayed.
 pub(super) fn payload_of(entrance: Option<Entrance>) -> Vec<u8> {
     let Some(Entrance { node, port }) = entrance else { return Vec::new() };
-    postcard::to_extend(&(node, port == Port::Dedicated), Vec::new()).expect("a vector takes any fields")
+    postcard::to_vec(&(node, port == Port::Dedicated)).expect("a vector takes any fields")
 }
 
 pub(super) fn entrance_in(payload: &[u8]) -> Option<Entrance> {

@@ -41,7 +41,6 @@ pub(crate) struct Gauge {
     round_trip: Cell<Option<Duration>>,
     /// Those for the next estimate.
     samples: RefCell<Vec<Duration>>,
-    has_echo: Cell<bool>,
     /// The most that has arrived within one round trip.
     capacity_bytes: Cell<u64>,
     /// The latest probe of the other end, until it is echoed.
@@ -67,16 +66,10 @@ impl Gauge {
             arrived_bytes: Cell::new(0),
             round_trip: Cell::new(greeting),
             samples: RefCell::default(),
-            has_echo: Cell::new(false),
             capacity_bytes: Cell::new(0),
             unanswered: Cell::new(None),
             probe_arrived: Notify::new(),
         }
-    }
-
-    /// Whether the other end has answered a probe, and so sends heartbeats itself.
-    pub(super) const fn has_echo(&self) -> bool {
-        self.has_echo.get()
     }
 
     /// Zero while it is unknown.
@@ -141,7 +134,6 @@ impl Gauge {
         let elapsed = self.started.elapsed().saturating_sub(Duration::from_micros(probe.sent_at_us));
         let in_flight_bytes = probe.sent_bytes.saturating_sub(probe.arrived_bytes);
         self.arrived_bytes.set(probe.sent_bytes);
-        self.has_echo.set(true);
 
         self.round_trip.update(|shortest| Some(shortest.unwrap_or(elapsed).min(elapsed)));
         // A probe behind much data has measured the queue, and a window that followed that would lengthen the queue.

@@ -19,7 +19,6 @@ mod structs;
 mod tables;
 
 pub(crate) use self::math::random_state;
-use crate::host::Version;
 use crate::values::{as_name, error, set_functions, text_argument, wrap_in_table};
 use crate::vm::{Lua, Result, Value};
 
@@ -43,7 +42,7 @@ const LIBRARIES: [(&str, Fill); 10] = [
 ];
 
 /// Completes the globals, and makes every table read-only that a script can reach from them.
-pub(crate) fn install(lua: &mut Lua<'_>, version: Version) {
+pub(crate) fn install(lua: &mut Lua<'_>) {
     let globals = lua.push_globals();
     for name in REMOVED {
         lua.push_nil();
@@ -55,9 +54,6 @@ pub(crate) fn install(lua: &mut Lua<'_>, version: Version) {
         let original = lua.push_field(globals, name);
         let library = if lua.value(original) == Value::Table { original } else { lua.push_table(0) };
         fill(lua, library);
-        if name == "redis" {
-            redis::state_version(lua, library, version);
-        }
         lua.freeze(library);
         lua.set_field(globals, name);
     }

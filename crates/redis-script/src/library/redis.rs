@@ -4,7 +4,7 @@ use bytes::Bytes;
 use redis_resp::{Protocol, Reply, format_double};
 
 use crate::digest::Digest;
-use crate::host::{Exhausted, Version};
+use crate::host::{Exhausted, REDIS_VERSION};
 use crate::replies::{push_error, push_reply};
 use crate::values::{as_number, as_text, give_boolean, give_string, number_argument, set_functions, wrap_in_table};
 use crate::vm::{Error, Lua, Native, Result};
@@ -44,12 +44,10 @@ pub(super) fn fill(lua: &mut Lua<'_>, library: usize) {
         lua.push_number(number.into());
         lua.set_field(library, name);
     }
-}
 
-pub(super) fn state_version(lua: &mut Lua<'_>, library: usize, version: Version) {
-    lua.push_number(version.number().into());
+    lua.push_number(0x07_04_00.into());
     lua.set_field(library, "REDIS_VERSION_NUM");
-    lua.push_text(version.text());
+    lua.push_text(REDIS_VERSION);
     lua.set_field(library, "REDIS_VERSION");
 }
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use bytes::Bytes;
-use kv_client::{Client, ClientConfig, Consistency, ErrorKind, Keys, LeaseId, Operation, Transaction};
+use kv_client::{Client, Consistency, ErrorKind, Keys, LeaseId, Operation, Transaction};
 use tokio::time::timeout;
 
 use crate::{DEADLINE, Outcome, Read, Renewal, Target};
@@ -74,7 +74,7 @@ impl Target for Raftd {
     }
 
     async fn leader(endpoints: &[String]) -> Result<Option<String>> {
-        let status = Client::connect(ClientConfig::new(endpoints))?.status().await?;
+        let status = kv_client::Client::builder(endpoints).build()?.status().await?;
         let leader = status.nodes.into_iter().find(|node| Some(node.id) == status.leader);
         Ok(leader.and_then(|node| node.address))
     }

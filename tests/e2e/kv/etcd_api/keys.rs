@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use etcd_api::*;
-use kv_client::{ClientConfig, Consistency};
+use kv_client::Consistency;
 use raftd_tests::Cluster;
 use raftd_tests::etcd::connect;
 use raftd_tests::etcd_calls::*;
@@ -44,7 +44,7 @@ async fn values_of_one_and_a_half_mebibytes_reach_native_clients_and_outlive_a_r
     assert_eq!(cluster.ctl().run(&["backup", &backup]).code, 0, "it takes a snapshot");
     cluster.kill_all();
     cluster.start_all();
-    let native = kv_client::Client::connect(ClientConfig::new(cluster.endpoints())).unwrap();
+    let native = kv_client::Client::builder(cluster.endpoints()).build().unwrap();
     let item = native.get("b", Consistency::Linearizable).await.unwrap().item.unwrap();
     assert_eq!((item.value == value, item.mod_revision.0), (true, 3));
     let both = range(&connect(&cluster.address(1)).await, all_keys()).await;

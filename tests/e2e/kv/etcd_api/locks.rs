@@ -76,7 +76,7 @@ async fn calls_that_miss_their_deadlines_in_an_outage_leave_no_key() {
 async fn native_locks_see_the_contenders_of_etcd() {
     let cluster = Cluster::start(1);
     let client = connect(&cluster.address(1)).await;
-    let native = kv_client::Client::connect(kv_client::ClientConfig::new(cluster.endpoints())).unwrap();
+    let native = kv_client::Client::builder(cluster.endpoints()).build().unwrap();
     for lease in [0xff, -0xff] {
         grant(&client, lease).await;
         let key = client.call::<LockResponse>(Method::Lock, &campaign(lease)).await.unwrap().key;

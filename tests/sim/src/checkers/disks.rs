@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use raft_core::{Body, Configuration, Entry, Half, HardState, LogIndex, LogPosition, Message, NodeId, Term, Write};
-use raft_node::driver::LogJob;
+use raft_node::DiskJob;
 use raft_node::{DiskCompletion, PeerMessage, Replica};
 use raft_storage::Formation;
 
@@ -123,7 +123,7 @@ impl Disks {
     }
 
     /// A server gives jobs to its disk.
-    pub(crate) fn handed_out(&mut self, node: usize, jobs: &[LogJob]) {
+    pub(crate) fn handed_out(&mut self, node: usize, jobs: &[DiskJob]) {
         if let Some(shadow) = self.shadows.get_mut(node) {
             shadow.on_the_way.extend(writes_in(jobs).cloned());
         }

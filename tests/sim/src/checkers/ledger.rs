@@ -8,10 +8,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use kv_store::auth::{Action, Attributed};
 use kv_store::ops::{Get, Op, Put, Write};
+use kv_store::protocol::LogEntry;
 use kv_store::{
-    ClusterCommand, Command, Entry, Item, Keys, KvStore, Limits, Operation, Outcome, Refusal, Reply, Revision, Stamp,
+    ClusterCommand, Command, Item, Keys, KvStore, Limits, Operation, Outcome, Refusal, Reply, Revision, Stamp,
     StateHash,
 };
 use raft_core::{LogIndex, LogPosition, Payload, Term};
@@ -267,16 +267,14 @@ impl Ledger {
         if reply.outcome == Err(Refusal::Unreadable) {
             return Err(format!("entry {position} is no command, or above the feature level"));
         }
-        let (session, content) = match Attributed::decode(command).and_then(Result::ok).map(|entry| entry.action) {
-            Some(Action::Write(envelope)) => (envelope.session, Content::Command(envelope.command)),
-            Some(Action::Op(envelope)) => (envelope.session, Content::Op(envelope.write)),
-            Some(Action::Change(_, change)) => {
+        let (session, content) = match LogEntry::decode(command) {
+            Ok(LogEntry::ChangeUsers { change, .. }) => {
                 if self.reference.apply(index, stamp, command).is_ok() {
                     self.rights.changed(*change, before, coverage);
                 }
                 return Ok(());
             }
-            _ if let Ok(Entry::Cluster(upkeep)) = Entry::decode(command) => {
+            Ok(LogEntry::Maintenance(upkeep)) => {
                 return self.apply_upkeep(index, stamp, &upkeep, coverage);
             }
             _ => envelope::open(command).map_err(|error| format!("entry {position} is no command: {error}"))?,
@@ -402,7 +400,7 @@ const NEVER: Revision = Revision(u64::MAX);
 static NO_COMPACTION: Write = Write::Compact(NEVER);
 
 fn replace_write(entry: &Bytes, write: &Write, stand_in: &Write) -> Bytes {
-    let encode = |write| postcard::to_allocvec(write).expect("only memory is written to");
+    let encode = |write| postcard::to_vec(write).expect("only memory is written to");
     let header = entry.strip_suffix(encode(write).as_slice()).expect("an entry ends with its write");
     [header, &encode(stand_in)].concat().into()
 }

@@ -45,7 +45,7 @@ pub(crate) mod writes;
 
 use kv_service::KvMachine;
 use raft_core::{Effect, LogIndex, Raft, RoleName, Term};
-use raft_node::driver::{LogJob, Work};
+use raft_node::driver::Work;
 use raft_node::testing::guards::Circumstance;
 use raft_node::{DiskJob, NodeEvent};
 
@@ -299,16 +299,16 @@ fn count_rare(step: &Step<'_>, coverage: &mut Coverage) {
             _ => {}
         }
     }
-    let compactions = step.work.disk_jobs.iter().filter(|queued| matches!(queued.job, DiskJob::Compact { .. })).count();
+    let compactions = step.work.disk_jobs.iter().filter(|job| matches!(job, DiskJob::Compact { .. })).count();
     coverage.add(Count::Compaction, compactions as u64);
     let truncations = writes_in(&step.work.disk_jobs).filter(|write| write.truncate_from.is_some()).count();
     coverage.add(Count::Truncation, truncations as u64);
 }
 
 /// The jobs that carry entries or hard state.
-fn writes_in(jobs: &[LogJob]) -> impl Iterator<Item = &raft_core::Write> {
-    jobs.iter().filter_map(|LogJob { job, .. }| match job {
-        DiskJob::Write(write) => Some(write),
+fn writes_in(jobs: &[DiskJob]) -> impl Iterator<Item = &raft_core::Write> {
+    jobs.iter().filter_map(|job| match job {
+        DiskJob::Write(write, _) => Some(write),
         DiskJob::Formation(_) | DiskJob::Compact { .. } | DiskJob::RewriteLog { .. } | DiskJob::CheckSmallFiles => None,
     })
 }

@@ -125,7 +125,7 @@ pub(crate) fn have_all_failed(
 }
 
 /// Few writes are in the log twice. A retry can still cross the reply to its original.
-pub(crate) fn check_few_copies(ledger: &Ledger, retried_by_followers: bool) -> Verdict {
+pub(crate) fn check_few_copies(ledger: &Ledger) -> Verdict {
     let mut writes = BTreeSet::new();
     let mut copies = 0;
 
@@ -138,7 +138,7 @@ pub(crate) fn check_few_copies(ledger: &Ledger, retried_by_followers: bool) -> V
     }
 
     // A copy that waits behind a narrow link may arrive when its original is done.
-    if retried_by_followers || 50 * copies <= writes.len() {
+    if 50 * copies <= writes.len() {
         return Ok(());
     }
     Err(format!("the log has {copies} copies of {} writes", writes.len()))

@@ -14,7 +14,6 @@ pub(crate) struct LoadPlan {
     /// If the clients reach only one server: how many places it is after the leader.
     pub(crate) gateway: Option<usize>,
     pub(crate) is_one_shot: bool,
-    pub(crate) is_of_earlier_release: bool,
 }
 
 /// What has a capacity.
@@ -34,7 +33,6 @@ impl Scenario {
             overload_factor: random.pick(&[2, 10]),
             gateway: random.pick(&[None, Some(0), Some(1)]),
             is_one_shot: random.chance(300),
-            is_of_earlier_release: random.chance(400),
         };
 
         let settings = Settings {

@@ -34,7 +34,7 @@ pub(crate) struct Settings {
     pub(crate) has_large_values: bool,
     pub(crate) snapshot_threshold_bytes: u64,
     pub(crate) log_tail_bytes: usize,
-    /// Mostly the disk, as in a node. Drivers that were written for earlier releases keep the whole log in memory.
+    /// Mostly the disk, as in a node. The playground keeps the whole log in memory.
     pub(crate) log_place: LogPlace,
     /// How much compacted log they keep for an archiver; 0 if there is none.
     pub(crate) kept_log_bytes: u64,

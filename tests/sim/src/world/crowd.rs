@@ -42,8 +42,6 @@ pub(crate) struct Habits {
     pub(crate) only: Option<usize>,
     /// Whether each of its writes has a session of its own.
     pub(crate) is_one_shot: bool,
-    /// Whether it repeats a write to a server that is alive, as the releases up to 0.1.4 do.
-    pub(crate) is_of_earlier_release: bool,
     pub(crate) timeout: Duration,
 }
 
@@ -141,8 +139,8 @@ impl World {
                 Action::Connect { address, .. } => self.connect_write(&mut write, &address),
                 Action::Reconnect => write.call.attempt(&program.library, self.crowd_clock()),
                 Action::Send { body, payload, until, deadline } => {
-                    let is_patient = write.is_lengthy && !program.habits.is_of_earlier_release;
-                    return self.send_write(write, body, payload, if is_patient { deadline } else { until });
+                    let until = if write.is_lengthy { deadline } else { until };
+                    return self.send_write(write, body, payload, until);
                 }
                 Action::Wait { until } => {
                     self.begin_wait_of_write(write, Wait::Pause, until);

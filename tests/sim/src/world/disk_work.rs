@@ -1,6 +1,6 @@
 //! The work of disks: jobs for the log and for snapshots, side by side, each in order; and reads of the log.
 
-use raft_node::driver::{Completion, LogJob};
+use raft_node::driver::Completion;
 use raft_node::testing::guards::Guard;
 use raft_node::{DiskCompletion, DiskJob, LogRead, NodeError};
 use raft_storage::WriteError;
@@ -230,7 +230,7 @@ impl World {
     }
 }
 
-fn entry_bytes(LogJob { job, .. }: &LogJob) -> u64 {
-    let DiskJob::Write(write) = job else { return 0 };
+fn entry_bytes(job: &DiskJob) -> u64 {
+    let DiskJob::Write(write, _) = job else { return 0 };
     write.entries.iter().map(|entry| entry.size_bytes() as u64).sum()
 }

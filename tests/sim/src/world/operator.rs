@@ -44,7 +44,7 @@ impl World {
         let timeout_ms = u32::try_from(patience / MILLIS).unwrap_or(u32::MAX);
         self.trace.line(self.now, || format!("n{} is asked by the operator: {body:?}", asked + 1));
         let request = Request { id: self.operator.last_request, timeout_ms, body };
-        let header = postcard::to_allocvec(&request).expect("only memory is written to").into();
+        let header = postcard::to_vec(&request).expect("only memory is written to").into();
         let frame = Frame { kind: FrameKind::Request, group: 0, header, payload: bytes::Bytes::new() };
         let at = self.now + self.scenario.settings.latency;
         let what = Box::new(ProcessEvent::Request { connection, frame });

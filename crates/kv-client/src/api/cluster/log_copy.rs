@@ -6,7 +6,7 @@ use kv_store::protocol::{FoundLog, LogReply, LogRequest, TransferPart, disguise}
 use crate::api::read_ahead::ReadAhead;
 use crate::call::request::CallRequest;
 use crate::client::{Client, unexpected};
-use crate::error::{Error, ErrorKind};
+use crate::error::Error;
 
 /// Reads the log page after page. While it is behind, it reads many pages ahead.
 #[derive(Debug)]
@@ -57,13 +57,8 @@ impl Client {
 
     /// Asks the leader if it is known, or else any node.
     pub async fn copy_log(&self, request: LogRequest) -> Result<LogReply, Error> {
-        match self.call(CallRequest::CopyLog(request), self.deadline()).await {
-            Ok((body, payload)) => LogReply::from_payload(&payload).ok_or_else(|| unexpected(&body)),
-            Err(error) if error.is_unknown_request() => {
-                Err(Error::new(ErrorKind::Server, "the node cannot copy its log; upgrade all nodes to 0.1.3 or later"))
-            }
-            Err(error) => Err(error),
-        }
+        let (body, payload) = self.call(CallRequest::CopyLog(request), self.deadline()).await?;
+        LogReply::from_payload(&payload).ok_or_else(|| unexpected(&body))
     }
 
     /// Asks the node at `address`, without retries.

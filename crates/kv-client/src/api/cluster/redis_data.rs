@@ -20,8 +20,6 @@ pub struct RedisHashes {
     pub position: AnnexPosition,
     /// By ID: the hash, or `None` if the node did not reach the position in time. Empty if no node reports any use of Redis.
     pub hashes: BTreeMap<u64, Option<StateHash>>,
-    /// The nodes whose release does not report Redis data, by ID, with the feature level that they know.
-    pub too_old: BTreeMap<u64, u32>,
 }
 
 #[doc(hidden)]
@@ -36,13 +34,10 @@ impl Client {
         self.request_with_details(address, RequestBody::NodeStatus, self.shared.state.config.timeout).await.ok()?.1
     }
 
-    /// Returns a page of Redis keys with their sizes; `None` if the server's release cannot list them.
-    pub async fn redis_keys(&self, listing: AnnexListing, reads: Consistency) -> Result<Option<AnnexPage>, Error> {
-        match self.call(CallRequest::ListAnnex(listing, reads), self.deadline()).await {
-            Ok((body, payload)) => AnnexPage::from_payload(&payload).map(Some).ok_or_else(|| unexpected(&body)),
-            Err(error) if error.is_unknown_request() => Ok(None),
-            Err(error) => Err(error),
-        }
+    /// Returns a page of Redis keys with their sizes.
+    pub async fn redis_keys(&self, listing: AnnexListing, reads: Consistency) -> Result<AnnexPage, Error> {
+        let (body, payload) = self.call(CallRequest::ListAnnex(listing, reads), self.deadline()).await?;
+        AnnexPage::from_payload(&payload).ok_or_else(|| unexpected(&body))
     }
 
     /// Returns the hashes of these nodes at the latest position that one of them has reached. Needs the role `root`, but no leader.
@@ -53,8 +48,6 @@ impl Client {
             if let Some(redis) = view.redis {
                 report.position = report.position.max(redis.position);
                 addresses.insert(id, view.address);
-            } else {
-                report.too_old.insert(id, view.feature_level.map_or(0, |status| status.level));
             }
         }
         if report.position == AnnexPosition::default() {
@@ -70,8 +63,7 @@ impl Client {
                 report.position = later;
                 continue;
             }
-            let compared = nodes.iter().filter(|id| !report.too_old.contains_key(id));
-            report.hashes = compared.map(|id| (*id, answers.get(id).and_then(|answer| answer.hash))).collect();
+            report.hashes = nodes.iter().map(|id| (*id, answers.get(id).and_then(|answer| answer.hash))).collect();
             return Ok(report);
         }
     }

@@ -131,7 +131,7 @@ impl Client {
         Ok(self.status_with_memory().await?.0)
     }
 
-    /// The same with the memory of each node, by ID. Nodes of earlier releases send none.
+    /// The same with the memory of each node, by ID.
     ///
     /// # Errors
     /// As [`Client::status`].
@@ -141,7 +141,7 @@ impl Client {
         Ok((Detailed { found: cluster, details }, memory))
     }
 
-    /// The same with the main metrics of each node, by ID. Embedded nodes and those of earlier releases send none.
+    /// The same with the main metrics of each node, by ID. Embedded nodes send none.
     ///
     /// # Errors
     /// As [`Client::status`].
@@ -405,7 +405,7 @@ impl Client {
         Ok(self.request_with_details(address, body, limit).await?.0)
     }
 
-    /// The same with the details of the response, unless the server is of the first release.
+    /// The same with the details of the response, if the server sends any.
     pub(super) async fn request_with_details(
         &self,
         address: &str,
@@ -433,7 +433,7 @@ pub(super) struct NodeView {
     status: NodeStatus,
     /// The members' addresses for peers.
     peers: BTreeMap<u64, String>,
-    /// As this node knows it; `None` if it is of the first release.
+    /// As this node knows it; `None` if it sends no details.
     pub(super) feature_level: Option<LevelStatus>,
     statistics: Option<Box<NodeStatistics>>,
     memory: Option<Box<NodeMemory>>,

@@ -11,8 +11,8 @@ use proptest::sample::select;
 use super::*;
 use crate::auth::Auth;
 use crate::model::{Change, Compare, Get, LeaseChoice, Op, Put, PutLease, Revision, Stamp, Test, Txn, Write};
+use crate::plain::{Command, Comparison, Operation, Transaction};
 use crate::store::Store;
-use crate::v1::{Command, Comparison, Operation, Transaction};
 
 impl Index {
     fn write_by_release(&self, identity: Identity, wanted: &Write, leases: &Leases) -> Result<(), Denial> {

@@ -12,7 +12,7 @@ use super::event::PeerReport;
 use super::peer_links::PeerLinkRegistry;
 use crate::io::logging::{Logger, Subject};
 use crate::io::os_random::draw_seed;
-use crate::messages::peer::MAX_PEER_FRAME_BYTES;
+use crate::messages::peer_frames::MAX_PEER_FRAME_BYTES;
 use crate::replica::PeerEvent;
 use crate::replica::work::may_keep_links;
 use crate::server::handshake_rules::{HandshakeView, SharedView};

@@ -13,7 +13,7 @@ use super::context::AcceptContext;
 use super::network::Gate;
 use super::{client_connection, peer_connection};
 use crate::io::logging::Subject;
-use crate::messages::peer::MAX_PEER_FRAME_BYTES;
+use crate::messages::peer_frames::MAX_PEER_FRAME_BYTES;
 use crate::server::caller::Caller;
 use crate::server::handshake_rules::Serves;
 

@@ -7,8 +7,8 @@ use super::context::AcceptContext;
 use super::event::PeerReport;
 use super::frame_reader::Reader;
 use crate::io::logging::Subject;
-use crate::messages::peer::MAX_PEER_FRAME_BYTES;
 use crate::messages::peer::PeerMessage;
+use crate::messages::peer_frames::MAX_PEER_FRAME_BYTES;
 use crate::replica::PeerEvent;
 use crate::server::handshake_rules;
 

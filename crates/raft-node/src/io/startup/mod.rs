@@ -35,7 +35,6 @@ use super::net::peer_links::PeerLinkRegistry;
 use super::net::peer_router;
 use super::os_random::{draw, draw_seed};
 use super::remote::Remote;
-use super::subscriptions::Publisher;
 use super::threads::Threads;
 use crate::config::{Limits, NodeConfig};
 use crate::disk::data_dir::{DataDir, LogPlace};
@@ -45,6 +44,9 @@ use crate::replica::Settings;
 use crate::server::Server;
 use crate::server::service::Service;
 use crate::server::start::{Randomness, RecoveredServer};
+
+/// How many events a slow subscriber may lag behind before it misses the oldest.
+const EVENTS_KEPT: usize = 256;
 
 /// The capacity of each queue into the event loop.
 const INBOX_EVENTS: usize = 4_096;
@@ -167,7 +169,7 @@ fn connect<M: StateMachine, S: Service<M>>(
     let dropped = CancellationToken::new();
     let inbox = Inbox { threads: threads.reports, peers, links, clients, own, dropped: dropped.clone() };
 
-    let events = Publisher::new();
+    let events = tokio::sync::broadcast::Sender::new(EVENTS_KEPT);
     let leader = watch::Sender::new(None);
     let applied = watch::Sender::new(server.replica().applied_index());
     let awaited_level = watch::Sender::new(server.replica().awaited_level());
@@ -175,7 +177,7 @@ fn connect<M: StateMachine, S: Service<M>>(
         id: config.id,
         data_dir: config.data_dir.clone().into(),
         requests,
-        events: events.subscriptions(),
+        events: events.downgrade(),
         leader: leader.subscribe(),
         applied: applied.subscribe(),
         awaited_level: awaited_level.subscribe(),

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use raft_storage::{Disk, FileCheck, Storage, WriteError};
 use tokio::sync::mpsc;
 
-use crate::disk::jobs::{DiskCompletion, LogJob};
+use crate::disk::jobs::{DiskCompletion, DiskJob};
 use crate::disk::queue::DiskQueue;
 use crate::io::logging::{Logger, Subject};
 
@@ -36,7 +36,7 @@ const LAST_CHECKS_INTERVAL: Duration = Duration::from_millis(50);
 
 #[derive(Debug)]
 pub(crate) enum Order {
-    Job(LogJob),
+    Job(DiskJob),
     /// Check the directory now, and then until it is complete.
     CompleteFiles,
 }

@@ -16,7 +16,7 @@ use tokio::sync::mpsc;
 
 use self::log_writer::MAX_WAITING_JOBS;
 use super::logging::{Logger, Subject};
-use crate::disk::jobs::{LogJob, MachineJob, SnapshotJob};
+use crate::disk::jobs::{DiskJob, MachineJob, SnapshotJob};
 use crate::disk::machine_worker::MachineWorker;
 use crate::disk::snapshot_worker::SnapshotWorker;
 use crate::error::StartError;
@@ -94,7 +94,7 @@ impl<M: StateMachine> Threads<M> {
 }
 
 impl<M> JobQueues<M> {
-    pub(super) fn submit_disk_jobs(&self, jobs: Vec<LogJob>) {
+    pub(super) fn submit_disk_jobs(&self, jobs: Vec<DiskJob>) {
         for job in jobs {
             if let Err(TrySendError::Full(job)) = self.disk.try_send(log_writer::Order::Job(job)) {
                 let text = format!("{MAX_WAITING_JOBS} jobs are waiting for the disk; pausing until it catches up");

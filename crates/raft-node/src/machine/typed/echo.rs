@@ -5,9 +5,10 @@
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::field_sums::FieldSums;
 use super::{format, state_hash};
+use crate::machine::field_sums::FieldSums;
 use crate::machine::panics::caught;
+use crate::machine::unchecked::{Unchecked, in_words};
 
 /// Some types are encoded differently each time, such as a `HashMap` within a text. So a difference counts only if it is the same
 /// for so many decodings of both sides. For a map of two entries, the chance of that is one in two thousand million.
@@ -24,27 +25,32 @@ pub(crate) fn of<T: Serialize + DeserializeOwned>(command: &[u8]) -> Result<Vec<
 
 /// Names what `echo` has lost of `command`, if anything.
 pub(crate) fn loss<T: Serialize + DeserializeOwned>(command: &[u8], echo: &[u8]) -> Option<String> {
-    loss_by::<T>(state_hash::by_field, command, echo)
+    loss_by::<T>(|value| state_hash::by_field(value, Unchecked::default()), command, echo)
 }
 
 /// The same for tests, where the order of a list counts too.
-pub(crate) fn loss_with_list_order<T: Serialize + DeserializeOwned>(command: &[u8], echo: &[u8]) -> Option<String> {
-    loss_by::<T>(state_hash::by_field_with_list_order, command, echo)
+pub(crate) fn loss_with_list_order<T: Serialize + DeserializeOwned>(
+    command: &[u8],
+    echo: &[u8],
+    unchecked: Unchecked,
+) -> Option<String> {
+    loss_by::<T>(|value| state_hash::by_field_with_list_order(value, unchecked), command, echo)
 }
 
-fn loss_by<T: DeserializeOwned>(sums: fn(&T) -> FieldSums, command: &[u8], echo: &[u8]) -> Option<String> {
+fn loss_by<T: DeserializeOwned>(sums: impl Fn(&T) -> Option<FieldSums>, command: &[u8], echo: &[u8]) -> Option<String> {
     if command == echo {
         return None;
     }
 
-    let meaning = |bytes| format::decode::<T>(bytes).map(|value| sums(&value));
-    let field = match meaning(echo) {
-        Ok(understood) => meaning(command).ok()?.difference(&understood)?,
+    let meaning = |bytes| format::decode::<T>(bytes).map(|value| sums(&value).unwrap_or_default());
+    let fields = match meaning(echo) {
+        Ok(understood) => meaning(command).ok()?.differences(&understood),
         Err(error) => return Some(format!("a value ({error})")),
     };
 
     let samples = |bytes| (0..SAMPLES).filter_map(move |_| meaning(bytes).ok());
-    FieldSums::always_differ(samples(command), samples(echo)).then_some(field)
+    let is_lost = !fields.is_empty() && FieldSums::always_differ(samples(command), samples(echo));
+    is_lost.then(|| in_words(&fields))
 }
 
 #[cfg(test)]
@@ -99,8 +105,8 @@ mod tests {
     fn only_what_the_earlier_version_loses_counts() {
         for _ in 0..50 {
             assert_eq!(lost(0, Plan::Unknown), None);
-            assert_eq!(lost(1, Plan::Unknown).unwrap(), "the field `item.note`");
-            assert_eq!(lost(0, Plan::Gold).unwrap(), "the field `plan`");
+            assert!(lost(1, Plan::Unknown).unwrap().contains("`item.note`"));
+            assert!(lost(0, Plan::Gold).unwrap().contains("`plan`"));
         }
     }
 }

@@ -9,7 +9,7 @@ use raft_core::{
 };
 use raft_view::{self as view, Command, Kind, Members, Position, Role, Run, Word};
 
-use crate::messages::node::NodeMessage;
+use crate::messages::peer::PeerMessage;
 
 /// [`crate::StateMachine::describe_command`].
 pub(crate) type Describe = fn(&Bytes) -> Command;
@@ -88,11 +88,11 @@ const fn configuration(entry: &Entry) -> Option<&Configuration> {
 
 /// `None` for messages that are neither the protocol's nor part of a write.
 #[expect(clippy::wildcard_enum_match_arm, reason = "the format of recordings has no other messages")]
-pub(super) fn message(message: &NodeMessage) -> Option<view::Message> {
+pub(super) fn message(message: &PeerMessage) -> Option<view::Message> {
     let (term, body) = match *message {
-        NodeMessage::Raft(ref message) => (message.term.0, body(&message.body)),
-        NodeMessage::Forward { id, .. } => (0, view::Body::Forward { id }),
-        NodeMessage::ForwardReply { id, .. } => (0, view::Body::ForwardReply { id }),
+        PeerMessage::Raft(ref message) => (message.term.0, body(&message.body)),
+        PeerMessage::Forward { id, .. } => (0, view::Body::Forward { id }),
+        PeerMessage::ForwardReply { id, .. } => (0, view::Body::ForwardReply { id }),
         _ => return None,
     };
     Some(view::Message { body, term })

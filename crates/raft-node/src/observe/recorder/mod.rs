@@ -27,7 +27,7 @@ use self::buffer::Buffer;
 use self::changes::Reported;
 pub(crate) use self::convert::Describe;
 use crate::messages::answer::Answer;
-use crate::messages::node::NodeMessage;
+use crate::messages::peer::PeerMessage;
 use crate::observe::metrics::Limit;
 
 /// How long the recorder runs after the last poll.
@@ -38,9 +38,9 @@ const MAX_EVENTS_PER_READ: usize = 512;
 /// Something that the replica has done or learned.
 #[derive(Clone, Copy)]
 pub(crate) enum Observation<'a> {
-    Received(NodeId, &'a NodeMessage),
-    Sent(NodeId, &'a NodeMessage),
-    Lost(NodeId, &'a NodeMessage, SendError),
+    Received(NodeId, &'a PeerMessage),
+    Sent(NodeId, &'a PeerMessage),
+    Lost(NodeId, &'a PeerMessage, SendError),
     Gone(NodeId),
     /// A step of the protocol had these effects.
     Stepped(&'a [Effect]),
@@ -63,7 +63,7 @@ impl Observation<'_> {
     fn is_essential(self, raft: &Raft) -> bool {
         match self {
             Self::Gone(peer) => raft.leader() == Some(peer),
-            Self::Received(_, NodeMessage::Raft(message)) | Self::Sent(_, NodeMessage::Raft(message)) => {
+            Self::Received(_, PeerMessage::Raft(message)) | Self::Sent(_, PeerMessage::Raft(message)) => {
                 message.term != raft.term()
                     || matches!(
                         message.body,

@@ -1,4 +1,4 @@
-//! A new cluster starts at the feature level of its founders. It forms at level 0, which all releases can read. Its
+//! A new cluster starts at the feature level of its founders. It forms at level 0, since a higher one marks a restored cluster. Its
 //! first leader then raises the level before it appends a command. There are no states to compare yet.
 
 use std::time::Duration;
@@ -16,7 +16,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     pub(in crate::replica) fn raise_first_level(&mut self) -> bool {
         let may_rise = self.feature_level() < self.supported_feature_levels().supported;
         let has_commands = self.requests.commands.admission.has_commands();
-        if M::may_return_to_first_release() || !may_rise || !has_commands || !self.leads_new_cluster() {
+        if !may_rise || !has_commands || !self.leads_new_cluster() {
             return false;
         }
 

@@ -19,7 +19,7 @@ pub(crate) use self::claim::TERM_JUMP;
 pub use self::claim::{CLAIM_WAIT, Claim, claim_wait};
 use super::shared::{Formed, Shared};
 use crate::disk::jobs::DiskJob;
-use crate::messages::node::NodeMessage;
+use crate::messages::peer::PeerMessage;
 use crate::messages::peer::{FormationRecord, FormationState};
 use crate::observe::event::NodeEvent;
 
@@ -78,7 +78,7 @@ impl Forming {
         }
         self.announce_at = shared.now.after(ANNOUNCE_INTERVAL);
         let state = self.agreement.state();
-        shared.messages.extend(self.agreement.others().map(|peer| (peer, NodeMessage::Formation(state.clone()))));
+        shared.messages.extend(self.agreement.others().map(|peer| (peer, PeerMessage::Formation(state.clone()))));
         self.log_missing(shared);
         take_step(shared, self.agreement.advance(|| ClusterId(draw())));
     }
@@ -130,7 +130,7 @@ impl Forming {
         );
         let record = FormationRecord::new(cluster, raft.configuration());
         for (peer, _) in raft.configuration().members().filter(|(id, _)| *id != raft.id()) {
-            shared.send(peer, NodeMessage::Formation(FormationState::Formed(record.clone())));
+            shared.send(peer, PeerMessage::Formation(FormationState::Formed(record.clone())));
         }
         shared.events.push(if initial.is_empty() {
             NodeEvent::AsksToJoin { cluster }
@@ -149,13 +149,13 @@ pub(super) fn answer_unformed(shared: &mut Shared, to: NodeId, state: &Formation
     let can_tell = !initial.is_empty() || (LogIndex(1)..=raft.commit_index()).contains(&raft.configuration_index());
     if can_tell && !matches!(state, FormationState::Formed(_)) {
         let record = FormationRecord::new(*cluster, initial);
-        shared.send(to, NodeMessage::Formation(FormationState::Formed(record)));
+        shared.send(to, PeerMessage::Formation(FormationState::Formed(record)));
     }
 }
 
 fn take_step(shared: &mut Shared, step: Step) {
     match step {
         Step::Wait => {}
-        Step::Write(record) => shared.disk_jobs.push(DiskJob::Formation(record).into()),
+        Step::Write(record) => shared.disk_jobs.push(DiskJob::Formation(record)),
     }
 }

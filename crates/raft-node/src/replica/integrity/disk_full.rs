@@ -13,7 +13,7 @@ use std::time::Duration;
 use raft_core::{Configuration, Input, Instant, NodeId, Raft, TargetHealth};
 
 use crate::messages::answer::Failure;
-use crate::messages::node::NodeMessage;
+use crate::messages::peer::PeerMessage;
 use crate::observe::event::NodeEvent;
 use crate::replica::shared::Shared;
 
@@ -76,7 +76,7 @@ impl DiskFull {
     fn announce_disk_full(&mut self, shared: &mut Shared) {
         self.announce_at = shared.now.after(ANNOUNCE_INTERVAL);
         let others = other_voters(shared);
-        shared.messages.extend(others.iter().map(|&peer| (peer, NodeMessage::DiskFull)));
+        shared.messages.extend(others.iter().map(|&peer| (peer, PeerMessage::DiskFull)));
 
         let successor = shared.raft().and_then(Raft::successor).filter(|_| !shared.is_transferring());
         if successor.is_some_and(|to| shared.health_of(to) < TargetHealth::DiskFull)

@@ -24,8 +24,8 @@ use std::time::Duration;
 
 use raft_core::{Body, Entry, Input, Instant, LogIndex, LogPosition, Message, NodeId, Payload, Raft, VoteDecision};
 
-use crate::messages::node::NodeMessage;
-use crate::messages::peer::MAX_HEADER_BYTES;
+use crate::messages::peer::PeerMessage;
+use crate::messages::peer_frames::MAX_HEADER_BYTES;
 use crate::replica::log::evicted::Evicted;
 use crate::replica::shared::Shared;
 
@@ -94,7 +94,7 @@ impl LogRepair {
             self.finish();
         }
         if let Some(first) = self.fragment.first().filter(|_| shared.leader().is_none()) {
-            shared.send_to_other_members(&NodeMessage::WhatIsBefore { position: first.position });
+            shared.send_to_other_members(&PeerMessage::WhatIsBefore { position: first.position });
             self.ask_at = shared.now.after(ASK_INTERVAL * (1 << self.requests.min(MAX_DOUBLINGS)));
             self.requests = self.requests.saturating_add(1);
         }
@@ -107,12 +107,12 @@ impl LogRepair {
 
     /// The entry at the floor, to be sent with the conditional vote in `message`, which may keep the candidate from
     /// leading. The candidate asks for the preceding entries, and only once, however often it receives this.
-    pub(in crate::replica) fn entry_at_floor(&self, shared: &Shared, message: &Message) -> Option<NodeMessage> {
+    pub(in crate::replica) fn entry_at_floor(&self, shared: &Shared, message: &Message) -> Option<PeerMessage> {
         let Body::PreVoteReply { verdict: VoteDecision::Reserved(_), .. } = message.body else {
             return None;
         };
         let last = self.fragment.last().filter(|_| is_recovering(shared))?;
-        Some(NodeMessage::Before { entries: vec![last.clone()] })
+        Some(PeerMessage::Before { entries: vec![last.clone()] })
     }
 
     /// Extends the fragment with salvaged entries of this server's own disk.
@@ -173,7 +173,7 @@ impl LogRepair {
         });
         let first = entries.len().saturating_sub(kept.count() + 1);
         let entries = entries.get(first..).unwrap_or_default().to_vec();
-        shared.send(to, NodeMessage::Before { entries });
+        shared.send(to, PeerMessage::Before { entries });
     }
 
     /// Handles entries that are consecutive in another server's log, or an earlier state of it.

@@ -62,7 +62,7 @@ impl Scrubbing {
             ScrubOutcome::Sound { bytes } => {
                 pause = Duration::from_nanos(bytes.saturating_mul(1_000_000_000 / BYTES_PER_SECOND));
             }
-            ScrubOutcome::Round => shared.disk_jobs.push(DiskJob::CheckSmallFiles.into()),
+            ScrubOutcome::Round => shared.disk_jobs.push(DiskJob::CheckSmallFiles),
             ScrubOutcome::Log(damage) => self.handle_corrupt_log(shared, damage),
             ScrubOutcome::Snapshot(damage) => {
                 shared.events.push(NodeEvent::DamageFound { damage });
@@ -125,7 +125,7 @@ impl Scrubbing {
             return None;
         }
         let (entries, now) = (log.range(base.index.next(), log.last_index()).cloned().collect(), shared.now);
-        shared.disk_jobs.push(DiskJob::RewriteLog { base, entries }.into());
+        shared.disk_jobs.push(DiskJob::RewriteLog { base, entries });
         shared.step_with(|raft, effects| raft.discard_snapshotted(now, effects));
         self.is_log_corrupt = false;
         None

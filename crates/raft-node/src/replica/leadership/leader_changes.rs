@@ -5,7 +5,7 @@
 
 use raft_core::{NodeId, Reason, RoleName, Term};
 
-use crate::messages::node::NodeMessage;
+use crate::messages::peer::PeerMessage;
 use crate::replica::shared::Shared;
 
 /// The last change of leader.
@@ -49,7 +49,7 @@ impl LeaderChanges {
         let reason = self.election_reason.take().unwrap_or_else(|| "elected".to_owned());
 
         // The other members know that it was elected, but not why.
-        shared.send_to_other_members(&NodeMessage::Elected { term, reason: reason.clone() });
+        shared.send_to_other_members(&PeerMessage::Elected { term, reason: reason.clone() });
         self.last = Some(LeaderChange { term, reason });
     }
 

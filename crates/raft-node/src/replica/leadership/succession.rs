@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use raft_core::{Input, Instant, NodeId, TargetHealth};
 
-use crate::messages::node::{NodeMessage, StateReport};
+use crate::messages::peer::{PeerMessage, StateReport};
 use crate::observe::event::NodeEvent;
 use crate::replica::shared::{Formed, Shared};
 
@@ -55,7 +55,7 @@ impl Succession {
 
         let lag = shared.apply_lag.at(shared.now);
         let report = if shared.is_state_usable() { StateReport::Behind(lag) } else { StateReport::Unusable };
-        shared.send_to_other_members(&NodeMessage::StateReport(report));
+        shared.send_to_other_members(&PeerMessage::StateReport(report));
         self.report_at = shared.now.after(reported_lag(shared) / 2);
     }
 
@@ -77,13 +77,8 @@ impl Succession {
         });
     }
 
-    /// Transfers the leadership if this leader cannot answer, and another member can. `sends_reports` is false for a
-    /// member of an earlier release, whose silence proves nothing.
-    pub(in crate::replica) fn transfer_if_due(
-        &mut self,
-        shared: &mut Shared,
-        sends_reports: impl Fn(&Shared, NodeId) -> bool,
-    ) {
+    /// Transfers the leadership if this leader cannot answer, and another member can.
+    pub(in crate::replica) fn transfer_if_due(&mut self, shared: &mut Shared) {
         let lag = shared.apply_lag.at(shared.now);
         let can_answer = shared.is_state_usable() && lag < reported_lag(shared) * TRANSFER_AT;
         let is_excused = shared.lent_since.is_some_and(|since| shared.now.since(since) < MAX_LOAN);
@@ -93,7 +88,7 @@ impl Succession {
 
         let Some(to) = shared.raft().and_then(|raft| raft.successor()) else { return };
         if shared.is_state_usable() {
-            if !sends_reports(shared, to) || !self.is_far_ahead(shared, to, lag) {
+            if !self.is_far_ahead(shared, to, lag) {
                 return;
             }
             shared.events.push(NodeEvent::LeaderLags { to, lag });

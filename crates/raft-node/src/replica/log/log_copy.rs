@@ -87,7 +87,7 @@ impl LogCopies {
     pub(in crate::replica) fn handle_no_snapshot(&self, shared: &mut Shared) {
         if let Some(raft) = shared.raft().filter(|_| self.kept_bytes > 0) {
             self.retention.set(0);
-            shared.disk_jobs.push(DiskJob::Compact { through: raft.log().base().index }.into());
+            shared.disk_jobs.push(DiskJob::Compact { through: raft.log().base().index });
         }
     }
 

@@ -17,7 +17,7 @@ use raft_core::{MAX_ADDRESS_BYTES, MAX_LEARNERS, MAX_VOTERS, Member, MemberChang
 
 use super::Membership;
 use super::inquiry::Found;
-use crate::messages::node::NodeMessage;
+use crate::messages::peer::PeerMessage;
 use crate::observe::event::NodeEvent;
 use crate::replica::shared::Shared;
 
@@ -113,7 +113,7 @@ impl Membership {
             }
         }
 
-        shared.send(to, NodeMessage::Members { members });
+        shared.send(to, PeerMessage::Members { members });
     }
 
     pub(super) fn note_hints(&mut self, members: Vec<(NodeId, String)>) {
@@ -169,7 +169,7 @@ impl Membership {
             self.addresses.checked = Checked::default();
             return;
         }
-        if self.inquiries.are_skipped || shared.is_stopping {
+        if shared.is_stopping {
             return;
         }
 

@@ -212,9 +212,6 @@ impl Membership {
         if unchecked.is_none() {
             self.peers.await_server(now, id, address);
         }
-        if self.inquiries.are_skipped {
-            return unchecked.ok_or(Hindrance::NotMet(id));
-        }
 
         // Servers reject the links of another disk while the member is connected, so that disk cannot join.
         let is_connected = known.is_some_and(|known| Some(known.disk) == introduced);

@@ -101,14 +101,14 @@ impl Membership {
 
     /// Asks for the first time, or again. Called once a second.
     pub(super) fn advance_copy_check(&mut self, shared: &Shared) {
-        let is_undecided = shared.leader().is_none() && !self.inquiries.are_skipped;
+        let is_undecided = shared.leader().is_none();
         match &self.copy_check.original {
             Some((inquiry, _)) if is_undecided => self.inquiries.ask(inquiry.clone()),
             Some(_) | None => self.copy_check.original = None,
         }
 
         let State::Running { until, suspects } = &self.copy_check.state else { return };
-        if shared.now >= *until || self.inquiries.are_skipped {
+        if shared.now >= *until {
             return self.pass_copy_check(shared);
         }
         for (id, suspect) in suspects {

@@ -49,8 +49,6 @@ pub(super) enum Found {
 
 #[derive(Debug, Default)]
 pub(super) struct Inquiries {
-    /// A driver that was written for an earlier release may answer none. Addresses are then taken unchecked.
-    pub(super) are_skipped: bool,
     recent: BTreeMap<Inquiry, (Instant, Option<Found>)>,
     /// Those that the driver has not taken yet.
     pending: Vec<Inquiry>,
@@ -111,20 +109,12 @@ impl Inquiries {
 }
 
 impl Membership {
-    pub(crate) const fn skip_inquiries(&mut self, are_skipped: bool) {
-        self.inquiries.are_skipped = are_skipped;
-    }
-
     pub(crate) fn take_inquiries(&mut self) -> Vec<Inquiry> {
         std::mem::take(&mut self.inquiries.pending)
     }
 
     /// Asks which process of server `id` runs, now that `rival` has dialled.
     pub(in crate::replica) fn look_for_original(&mut self, shared: &Shared, id: NodeId, rival: u64) {
-        if self.inquiries.are_skipped {
-            return;
-        }
-
         for address in self.addresses_of(shared, id).split_terminator(',') {
             self.inquiries.ask(Inquiry { id, address: address.to_owned(), rival: Some(rival) });
         }

@@ -16,7 +16,7 @@ use raft_core::{ChangeRefusal, Configuration, DiskId, Member, MemberChange, Node
 
 use super::Membership;
 use super::inquiry::Found;
-use crate::messages::node::NodeMessage;
+use crate::messages::peer::PeerMessage;
 use crate::observe::event::NodeEvent;
 use crate::replica::shared::{Formed, Shared};
 
@@ -50,8 +50,8 @@ enum IdStatus {
     Unknown,
     /// No member has it.
     Free,
-    /// A member with another disk has it, at this address if known.
-    Taken(Option<String>),
+    /// A member with another disk has it, at this address.
+    Taken(String),
 }
 
 /// This server's place in its cluster, as far as it knows.
@@ -149,7 +149,7 @@ impl Membership {
             MemberState::Removed => shared.events.push(NodeEvent::Removed),
             MemberState::Displaced => {
                 let by = match &self.joining.id_status {
-                    IdStatus::Taken(address) => address.clone(),
+                    IdStatus::Taken(address) => Some(address.clone()),
                     IdStatus::Unknown | IdStatus::Free => None,
                 };
                 shared.events.push(NodeEvent::Displaced { by });
@@ -158,13 +158,6 @@ impl Membership {
     }
 
     // --- the joining side ----------------------------------------------------------------------------------------
-
-    /// Handles a peer that rejects this server's links, as another process with its node ID is connected to it.
-    pub(crate) fn handle_id_taken(&mut self) {
-        if !matches!(self.joining.id_status, IdStatus::Taken(_)) {
-            self.joining.id_status = IdStatus::Taken(None);
-        }
-    }
 
     /// Handles the list of members, as a member sends it.
     pub(in crate::replica) fn handle_members(
@@ -201,7 +194,7 @@ impl Membership {
         }
 
         if let Some(address) = self.joining.listed_at.remove(&by) {
-            self.joining.id_status = IdStatus::Taken(Some(address));
+            self.joining.id_status = IdStatus::Taken(address);
         }
 
         if self.joining.rejection.as_ref() != Some(&reason) {
@@ -217,14 +210,14 @@ impl Membership {
         let Some(configuration) = shared.configuration() else { return };
         let known = configuration.member(from.id).cloned();
         let members = configuration.members().map(|(id, member)| (id, member.address.clone())).collect();
-        shared.send(from.id, NodeMessage::Members { members });
+        shared.send(from.id, PeerMessage::Members { members });
 
         if !shared.is_leader() {
             // That answer has gone to the member's address, so a disk that is elsewhere does not learn where the leader is.
             if let Some(leader) = shared.leader()
                 && known.is_some_and(|member| member.address != address)
             {
-                shared.send(leader, NodeMessage::Members { members: vec![(from.id, address)] });
+                shared.send(leader, PeerMessage::Members { members: vec![(from.id, address)] });
             }
             return;
         }
@@ -240,7 +233,7 @@ impl Membership {
         };
 
         if let Some(reason) = rejection {
-            shared.send(from.id, NodeMessage::NotAdmitted { reason });
+            shared.send(from.id, PeerMessage::NotAdmitted { reason });
         }
     }
 
@@ -250,7 +243,7 @@ impl Membership {
         let Some(old) = member.map(|member| member.disk) else { return };
 
         let asks_directly = self.peers.introduced(id).is_some_and(|peer| peer.disk != old);
-        if id == shared.id() || asks_directly || self.inquiries.are_skipped {
+        if id == shared.id() || asks_directly {
             return;
         }
 
@@ -276,7 +269,7 @@ impl Membership {
             && shared.is_leader()
             && let Some(reason) = self.replace(shared, id, old, new)
         {
-            shared.send(id, NodeMessage::NotAdmitted { reason });
+            shared.send(id, PeerMessage::NotAdmitted { reason });
         }
     }
 
@@ -319,10 +312,6 @@ impl Membership {
 
     /// Finds the address that a new disk gets. A clone that was emptied names that of its original, which may only be restarting.
     fn locate(&mut self, shared: &Shared, id: NodeId, new: &Member) -> Location {
-        if self.inquiries.are_skipped {
-            return Location::At(new.address.clone());
-        }
-
         let mut ask = |address: &String| self.inquiries.server_at(shared.now, id, address);
         let itself = Some(Found::Disk(new.disk));
 

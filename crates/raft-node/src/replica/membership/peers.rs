@@ -11,7 +11,7 @@ use std::time::Duration;
 use raft_core::{DiskId, Instant, NodeId, PeerIdentity};
 
 use super::Membership;
-use crate::messages::node::NodeMessage;
+use crate::messages::peer::PeerMessage;
 use crate::observe::event::NodeEvent;
 use crate::replica::shared::Shared;
 
@@ -202,7 +202,7 @@ impl Membership {
             Some(_) | None => shared.config.address.clone(),
         };
 
-        shared.send(peer, NodeMessage::Introduction { address, is_newcomer });
+        shared.send(peer, PeerMessage::Introduction { address, is_newcomer });
     }
 
     /// Whether the handshake with `peer` has shown that its configuration names this server's disk.

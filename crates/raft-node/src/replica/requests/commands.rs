@@ -15,7 +15,7 @@ use super::ticket::{QueuedCommand, Route};
 use super::window::{Sent, Window};
 use crate::machine::label::Class;
 use crate::messages::answer::{Answer, Failure};
-use crate::messages::node::NodeMessage;
+use crate::messages::peer::PeerMessage;
 use crate::replica::shared::Shared;
 
 /// The size at which a batch ends, which keeps messages and writes small.
@@ -116,7 +116,7 @@ impl Commands {
             let id = forwards.note(leader, ticket.request, Some(Sent { ticket, probe }));
 
             let timeout_ms = milliseconds(deadline.since(shared.now));
-            shared.send(leader, NodeMessage::Forward { id, timeout_ms, command });
+            shared.send(leader, PeerMessage::Forward { id, timeout_ms, command });
         }
     }
 

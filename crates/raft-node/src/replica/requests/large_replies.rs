@@ -7,8 +7,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use raft_core::{Instant, NodeId};
 
-use crate::messages::node::NodeMessage;
-use crate::messages::peer::MAX_PEER_FRAME_BYTES;
+use crate::messages::peer::PeerMessage;
+use crate::messages::peer_frames::MAX_PEER_FRAME_BYTES;
 use crate::replica::shared::Shared;
 
 /// The largest reply that fits into a frame beside its header.
@@ -38,7 +38,7 @@ impl LargeReplies {
 
         let end = reply.len().min(offset + PART_BYTES);
         let is_last = end == reply.len();
-        shared.send(to, NodeMessage::ReplyPart { id, offset, data: reply.slice(offset..end), is_last });
+        shared.send(to, PeerMessage::ReplyPart { id, offset, data: reply.slice(offset..end), is_last });
 
         if !is_last {
             self.sending.insert(key, (reply, shared.now));
@@ -64,7 +64,7 @@ impl LargeReplies {
             return Some(reply.into());
         }
 
-        shared.send(from, NodeMessage::NextPart { id, offset: reply.len() });
+        shared.send(from, PeerMessage::NextPart { id, offset: reply.len() });
         self.receiving.insert(key, (reply, shared.now));
         None
     }

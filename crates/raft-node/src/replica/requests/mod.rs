@@ -28,7 +28,7 @@ use self::transfer::Transfers;
 use super::shared::pending::RequestId;
 use super::shared::{LeadershipState, Shared};
 use crate::messages::answer::{Answer, Failure, Leadership, MAX_COMMAND_BYTES};
-use crate::messages::node::NodeMessage;
+use crate::messages::peer::PeerMessage;
 
 /// The requests that this server has in progress.
 #[derive(Debug)]
@@ -89,7 +89,7 @@ impl Requests {
             Some(leader) => {
                 let id = self.forwards.note(leader, request, None);
                 let timeout_ms = milliseconds(deadline.since(shared.now));
-                shared.send(leader, NodeMessage::Transfer { id, timeout_ms, to });
+                shared.send(leader, PeerMessage::Transfer { id, timeout_ms, to });
             }
         }
     }

@@ -10,7 +10,7 @@ use raft_core::{Instant, NodeId};
 use serde::{Deserialize, Serialize};
 
 use crate::messages::answer::Answer;
-use crate::messages::node::NodeMessage;
+use crate::messages::peer::PeerMessage;
 use crate::replica::shared::Shared;
 use crate::replica::shared::pending::RequestId;
 
@@ -27,7 +27,7 @@ pub(crate) enum Verdict<'a> {
 
 impl Verdict<'_> {
     fn to_answer(&self) -> Answer {
-        Answer::Applied(postcard::to_allocvec(self).expect("a verdict is plain data").into())
+        Answer::Applied(postcard::to_vec(self).expect("a verdict is plain data").into())
     }
 }
 
@@ -121,7 +121,7 @@ impl Vetting {
 impl Question {
     fn send(&mut self, shared: &mut Shared, id: u64, earlier: &BTreeSet<NodeId>) {
         for member in earlier {
-            shared.send(*member, NodeMessage::Vet { id, command: self.command.clone() });
+            shared.send(*member, PeerMessage::Vet { id, command: self.command.clone() });
         }
         self.asked.clone_from(earlier);
 

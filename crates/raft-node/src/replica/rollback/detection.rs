@@ -21,7 +21,7 @@ use raft_core::{
 use raft_net::{Announcement, Promises};
 use raft_storage::Mark;
 
-use crate::messages::node::NodeMessage;
+use crate::messages::peer::PeerMessage;
 use crate::observe::event::NodeEvent;
 use crate::observe::trouble::Trouble;
 use crate::replica::shared::Shared;
@@ -53,31 +53,15 @@ pub(crate) struct PeerDisk {
     look_at: Instant,
     /// The process that the link has reached last.
     pub(crate) reached: Option<PeerIdentity>,
-    /// The process of the latest handshake. Earlier releases name none.
+    /// The process of the latest handshake.
     announced: Option<u64>,
     /// The term and the index of its last acknowledgement, until that is committed.
     acknowledged: Option<(Term, LogIndex)>,
-    /// Its incarnation when it last stored more.
-    stored_by: u64,
-    /// Whether this link's process was reported as outdated.
-    is_reported: bool,
 }
 
 impl PeerDisk {
     fn note_stored(&mut self, stored: (u64, u64)) {
-        if stored > self.promises.stored {
-            self.promises.stored = stored;
-            self.stored_by = self.promises.incarnation;
-        }
-    }
-
-    /// Whether a message suggests that the disk was rolled back, although its server is too old to compare.
-    fn seems_outdated(&self, from: PeerIdentity, body: &Body) -> bool {
-        let lacks_entries = matches!(body, Body::AppendEntriesReply(AppendResult::Mismatch { hint, .. })
-            if hint.index.0 < self.promises.stored.1 && from.incarnation.0 <= self.stored_by);
-        let lacks_starts = from.incarnation.0 < self.promises.incarnation;
-
-        self.announced.is_none() && self.reached == Some(from) && (lacks_entries || lacks_starts)
+        self.promises.stored = self.promises.stored.max(stored);
     }
 }
 
@@ -193,7 +177,6 @@ impl RollbackCheck {
         let peer_disk = self.disks.entry((process.id, process.disk)).or_default();
         peer_disk.linked = peer_disk.announced;
         peer_disk.reached = Some(process);
-        peer_disk.is_reported = false;
     }
 
     pub(in crate::replica) fn handle_link_down(&mut self, peer: NodeId) {
@@ -250,14 +233,11 @@ impl RollbackCheck {
     /// Notes the term, the vote and the entries that a message names, which are durable at its sender.
     pub(in crate::replica) fn note_message(
         &mut self,
-        shared: &mut Shared,
+        shared: &Shared,
         from: PeerIdentity,
         Message { term, body }: &Message,
     ) {
         let Some(peer_disk) = self.disks.get_mut(&(from.id, from.disk)) else { return };
-        if peer_disk.seems_outdated(from, body) && !std::mem::replace(&mut peer_disk.is_reported, true) {
-            shared.events.push(NodeEvent::PeerOutdated { peer: from.id });
-        }
 
         let PeerDisk { promises, acknowledged, .. } = peer_disk;
         if from.incarnation.0 < promises.incarnation {
@@ -317,7 +297,7 @@ impl RollbackCheck {
 
         let stored = committed_up_to(raft, raft.durable_index());
         for (&(id, disk), peer_disk) in self.disks.iter().filter(|(_, peer_disk)| peer_disk.linked.is_some()) {
-            shared.send(id, NodeMessage::LastSeen { stored, to_disk: disk, promises: peer_disk.promises });
+            shared.send(id, PeerMessage::LastSeen { stored, to_disk: disk, promises: peer_disk.promises });
         }
     }
 

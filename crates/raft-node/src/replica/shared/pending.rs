@@ -9,7 +9,7 @@ use raft_core::{Instant, NodeId};
 use slotmap::{Key, KeyData, SlotMap};
 
 use crate::messages::answer::Answer;
-use crate::messages::node::NodeMessage;
+use crate::messages::peer::PeerMessage;
 
 /// The maximum number of pending reads.
 pub(crate) const MAX_PENDING_READS: usize = 65_536;
@@ -166,11 +166,11 @@ impl<W> Pending<W> {
 }
 
 /// The message that answers a forwarded request; `None` for kinds that are never forwarded.
-pub(in crate::replica) fn reply_to_follower(forward: u64, answer: Answer) -> Option<NodeMessage> {
+pub(in crate::replica) fn reply_to_follower(forward: u64, answer: Answer) -> Option<PeerMessage> {
     match answer {
-        Answer::Applied(reply) => Some(NodeMessage::ForwardReply { id: forward, outcome: Ok(reply) }),
-        Answer::Failed(failure) => Some(NodeMessage::ForwardReply { id: forward, outcome: Err(failure.into()) }),
-        Answer::Transferred(leadership) => Some(NodeMessage::Transferred { id: forward, leadership }),
+        Answer::Applied(reply) => Some(PeerMessage::ForwardReply { id: forward, outcome: Ok(reply) }),
+        Answer::Failed(failure) => Some(PeerMessage::ForwardReply { id: forward, outcome: Err(failure.into()) }),
+        Answer::Transferred(leadership) => Some(PeerMessage::Transferred { id: forward, leadership }),
         Answer::ReadReady | Answer::Members(_) | Answer::State(_) => None,
     }
 }

@@ -53,7 +53,7 @@ impl Guard {
             | NodeEvent::FilesForbidden { .. }
             | NodeEvent::FilesIntact
             | NodeEvent::FilesSetAside { .. }
-            | NodeEvent::PeerOutdated { .. }
+            | NodeEvent::PeerTooOld { .. }
             | NodeEvent::DiskHasSpace
             | NodeEvent::Healed { .. }
             | NodeEvent::HeldTooLate { .. }
@@ -65,6 +65,7 @@ impl Guard {
             | NodeEvent::LeaderLags { .. }
             | NodeEvent::FieldDropped { .. }
             | NodeEvent::VersionsDiffer { .. }
+            | NodeEvent::FieldsDiffer { .. }
             | NodeEvent::StateChanges { .. }
             | NodeEvent::CannotServe(_)
             | NodeEvent::ServesAgain

@@ -57,9 +57,7 @@ impl<P: Program> Rig<P> {
     }
 
     fn announcement_of(&mut self, id: NodeId) -> Announcement {
-        let mut announced = self.running(id).server.handshakes().lock().announcement();
-        announced.link_version = self.server(id).link_version;
-        announced
+        self.running(id).server.handshakes().lock().announcement()
     }
 
     pub(super) fn answer_inquiry(&mut self, id: NodeId, inquiry: Inquiry) {

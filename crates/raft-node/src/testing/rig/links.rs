@@ -12,8 +12,8 @@ use raft_net::{FrameCodec, LinkKind};
 use tokio_util::codec::{Decoder, Encoder};
 
 use super::{Program, Rig};
-use crate::messages::peer::MAX_PEER_FRAME_BYTES;
 use crate::messages::peer::PeerMessage;
+use crate::messages::peer_frames::MAX_PEER_FRAME_BYTES;
 use crate::replica::PeerEvent;
 
 const KINDS: [LinkKind; 2] = [LinkKind::Control, LinkKind::Bulk];

@@ -27,13 +27,12 @@ use super::host::Host;
 pub use super::recording::Recording;
 use crate::config::NodeConfig;
 use crate::disk::data_dir::LogPlace;
-use crate::disk::jobs::{DiskCompletion, LogJob, MachineDone, MachineJob, SnapshotDone, SnapshotJob};
+use crate::disk::jobs::{DiskCompletion, DiskJob, MachineDone, MachineJob, SnapshotDone, SnapshotJob};
 use crate::disk::machine_worker::SnapshotFile;
 use crate::disk::queue::DiskQueue;
 use crate::disk::snapshot_worker::SnapshotWorker;
 use crate::error::NodeError;
 use crate::machine::StateMachine;
-use crate::messages::peer::LINK_VERSION;
 use crate::messages::replies::ConnectionId;
 use crate::observe::event::NodeEvent;
 use crate::replica::work::Work;
@@ -99,8 +98,6 @@ pub struct Site<P: Program> {
     pub listed: BTreeMap<NodeId, String>,
     /// Where a joining node looks for the members.
     pub known_members: Vec<NodeId>,
-    /// The version of the links that it announces.
-    pub link_version: u32,
     /// Its process.
     pub running: Option<Running<P>>,
     /// The events of all its incarnations.
@@ -118,7 +115,7 @@ pub struct Running<P: Program> {
     /// What it has sent to its clients.
     pub frames: Vec<(ConnectionId, Frame)>,
     /// The disk jobs that have not begun.
-    pub jobs: Vec<LogJob>,
+    pub jobs: Vec<DiskJob>,
     /// Those that wait for space.
     pub queue: DiskQueue,
     /// Whether it has stopped on request. It stays, so that a test can examine it.
@@ -211,7 +208,6 @@ impl<P: Program> Rig<P> {
             host: self.new_host(id),
             listed: BTreeMap::new(),
             known_members: known_members.to_vec(),
-            link_version: LINK_VERSION,
             running: None,
             events: Vec::new(),
         };

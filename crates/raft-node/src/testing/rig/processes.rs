@@ -86,20 +86,8 @@ impl<P: Program> Rig<P> {
         let cluster = site.listed.clone();
         let join = site.known_members.iter().copied().map(address_of).collect();
 
-        Settings {
-            node: NodeConfig { id, listen: address_of(id), cluster, join, ..self.config.clone() },
-            peer_address: address_of(id),
-            client_address: None,
-            accepts_plaintext: false,
-            waits_for_claims: true,
-            leader_priority: None,
-            kept_log_bytes: 0,
-            max_append_bytes: None,
-            slice_effort: None,
-            lends_apps: false,
-            stopwatch: None,
-            unix_origin: None,
-        }
+        let node = NodeConfig { id, listen: address_of(id), cluster, join, ..self.config.clone() };
+        Settings { peer_address: address_of(id), ..Settings::of(node) }
     }
 
     /// Starts a server, and panics if it does not start.

@@ -1,9 +1,6 @@
 //! `watch`: streams the changes of keys.
 
-use kv_client::{
-    Client, Error, KeyChange, KeyValue, Keys, KeysNotice, KeysWatch, KeysWatchRequest, LeaseEnd, Notice, Revision,
-    WatchEvent, WatchRequest, WatchTarget,
-};
+use kv_client::{Error, KeyChange, KeyValue, KeysNotice, KeysWatchRequest, LeaseEnd, Revision};
 
 use crate::arguments::Arguments;
 use crate::commands::keys::range::{FROM_KEY, PREFIX, TO_KEY, checked_selection};
@@ -68,24 +65,6 @@ impl Watch {
             is_full: arguments.has("--full"),
         }))
     }
-
-    /// Returns the request in the first release's form, if that can express it.
-    pub(crate) fn first_form(&self) -> Option<WatchRequest> {
-        let KeysWatchRequest { keys, from, previous } = self.request.clone();
-        let target = match (keys, self.is_full) {
-            (Keys::Key(key), false) => WatchTarget::Key(key),
-            (Keys::Prefix(prefix), false) => WatchTarget::Prefix(prefix),
-            _range_or_full => return None,
-        };
-        Some(WatchRequest { target, from, previous })
-    }
-
-    async fn subscribe(&self, client: &Client) -> Result<Subscription, Error> {
-        Ok(match self.first_form() {
-            Some(request) => Subscription::FirstForm(client.watch(request).await?),
-            None => Subscription::Keys(client.watch_keys(self.request.clone()).await?),
-        })
-    }
 }
 
 impl Command for Watch {
@@ -94,7 +73,7 @@ impl Command for Watch {
     async fn run(&self, session: &Session, sink: &mut dyn Sink) -> Result<Finished, CommandError> {
         let ended =
             |resume: Option<Revision>, error: Error| CommandError { resume: resume.map(|at| at.0), ..error.into() };
-        let subscribed = self.subscribe(session.client()).await;
+        let subscribed = session.client().watch_keys(self.request.clone()).await;
         let mut subscription = subscribed.map_err(|error| ended(error.oldest().or(self.request.from), error))?;
         if self.request.keys.start().starts_with(redis_data::NAMESPACE) {
             redis_data::note_omitted(session, sink, "watch", "subscribe to their keyspace notifications").await;
@@ -103,10 +82,10 @@ impl Command for Watch {
         let mut left = self.count.unwrap_or(u64::MAX);
         let mut is_read = sink.send(&Watching { revision: subscription.began_at().0 });
         while left > 0 && is_read {
-            let next = subscription.next(self.is_full).await;
-            if let Some(event) = next.map_err(|error| ended(Some(subscription.resume()), error))? {
+            let next = subscription.next().await;
+            if let KeysNotice::Change(change) = next.map_err(|error| ended(Some(subscription.resume()), error))? {
                 left -= 1;
-                is_read = sink.send(&*event);
+                is_read = if self.is_full { sink.send(&FullEvent(*change)) } else { sink.send(&Event::of(*change)) };
             }
         }
         Ok(Finished)
@@ -114,42 +93,6 @@ impl Command for Watch {
 
     fn mode(&self) -> Mode {
         Mode::Stream
-    }
-}
-
-/// A running watch, in either form.
-enum Subscription {
-    FirstForm(kv_client::Watch),
-    Keys(KeysWatch),
-}
-
-impl Subscription {
-    fn began_at(&self) -> Revision {
-        match self {
-            Self::FirstForm(watch) => watch.began_at(),
-            Self::Keys(watch) => watch.began_at(),
-        }
-    }
-
-    fn resume(&self) -> Revision {
-        match self {
-            Self::FirstForm(watch) => watch.resume(),
-            Self::Keys(watch) => watch.resume(),
-        }
-    }
-
-    /// Waits for the next event. Returns `None` for a notice of progress.
-    async fn next(&mut self, is_full: bool) -> Result<Option<Box<dyn Report>>, Error> {
-        Ok(Some(match self {
-            Self::FirstForm(watch) => {
-                let Notice::Event(event) = watch.next().await? else { return Ok(None) };
-                Box::new(Event::of(event))
-            }
-            Self::Keys(watch) => {
-                let KeysNotice::Change(change) = watch.next().await? else { return Ok(None) };
-                if is_full { Box::new(FullEvent(*change)) } else { Box::new(Event::of((*change).into())) }
-            }
-        }))
     }
 }
 
@@ -171,7 +114,7 @@ impl Report for Watching {
 
 /// An event of `watch`: one changed key.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Event {
+pub(crate) struct Event {
     /// The key.
     pub key: Vec<u8>,
     /// The new value; `None` if the key was deleted.
@@ -185,8 +128,8 @@ pub struct Event {
 }
 
 impl Event {
-    fn of(WatchEvent { key, revision, value, previous, last }: WatchEvent) -> Self {
-        let (value, previous) = (value.map(Into::into), previous.map(Into::into));
+    fn of(KeyChange { key, revision, current, previous, last, .. }: KeyChange) -> Self {
+        let [value, previous] = [current, previous].map(|item| item.map(|item| item.value.into()));
         Self { key: key.into(), value, previous, revision: revision.0, last }
     }
 
@@ -236,7 +179,7 @@ impl Report for FullEvent {
     fn text(&self, is_terminal: bool) -> Text {
         let now = self.0.current.as_ref().map_or_else(|| self.cause().unwrap_or("deleted").to_owned(), metadata);
         let was = self.0.previous.as_ref().map(|item| format!("; was {}", metadata(item))).unwrap_or_default();
-        Event::of(self.0.clone().into()).line(Some(format!("({now}{was})").as_bytes()), is_terminal)
+        Event::of(self.0.clone()).line(Some(format!("({now}{was})").as_bytes()), is_terminal)
     }
 
     fn json(&self) -> Json {

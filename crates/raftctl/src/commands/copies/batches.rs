@@ -2,7 +2,6 @@
 
 use bytes::Bytes;
 use kv_client::{Client, Compare, Error, ErrorKind, Op, OpResponse, OpResult, Put, PutLease, Revision, Txn};
-use kv_store::ops::MAX_OP_PARTS;
 
 use super::overload;
 
@@ -82,11 +81,10 @@ impl<'a> Batches<'a> {
         let write = trial.clone().then(puts.iter().cloned().map(Op::Put));
         let mut revision = None;
         for txn in [trial, write].map(Op::Txn) {
-            let needs_level_4 = txn.part_count() > MAX_OP_PARTS;
             let response = match overload::outlast(|| self.client.execute(txn.clone())).await {
                 Ok(response) => response,
                 // A user may have rights to these keys, but not to those between them.
-                Err(error) if error.is_denied() || is_too_large(&error, needs_level_4) => return Ok(false),
+                Err(error) if error.is_denied() || is_too_large(&error) => return Ok(false),
                 Err(error) => return Err(error),
             };
             if response.results.first() != Some(&OpResult::Txn { succeeded: true }) {
@@ -104,10 +102,9 @@ impl<'a> Batches<'a> {
         while !self.waiting.is_empty() && !self.done.is_overtaken {
             let count = self.waiting.len().min(self.max_ops);
             let txn = Op::Txn(self.transaction(count));
-            let needs_level_4 = txn.part_count() > MAX_OP_PARTS;
             match overload::outlast(|| self.client.execute(txn.clone())).await {
                 Ok(response) => self.finish(count, &response),
-                Err(error) if count > 1 && is_too_large(&error, needs_level_4) => self.max_ops = count / 2,
+                Err(error) if count > 1 && is_too_large(&error) => self.max_ops = count / 2,
                 Err(error) => return Err(error),
             }
         }
@@ -140,11 +137,8 @@ fn compared_key(op: &Op) -> Option<Bytes> {
     Some(op.compares().first()?.keys.start().clone())
 }
 
-fn is_too_large(error: &Error, needs_level_4: bool) -> bool {
-    // Servers below that level call the request invalid, or themselves not ready.
-    let is_above_level =
-        needs_level_4 && matches!(error.kind(), ErrorKind::Invalid | ErrorKind::Server) && !error.is_denied();
-    (error.kind() == ErrorKind::TooLarge || is_above_level) && !error.maybe_applied()
+fn is_too_large(error: &Error) -> bool {
+    error.kind() == ErrorKind::TooLarge && !error.maybe_applied()
 }
 
 impl Done {

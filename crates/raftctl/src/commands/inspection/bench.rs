@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use hdrhistogram::Histogram;
-use kv_client::{Client, ClientConfig, Consistency, Error, Options};
+use kv_client::{Client, ClientConfig, Consistency, Error};
 use rand_core::{Rng, SeedableRng};
 use rand_pcg::Pcg64Mcg;
 use tokio::task::JoinSet;
@@ -17,6 +17,7 @@ use crate::output::escape::harmless;
 use crate::output::json::{Json, json};
 use crate::output::text::{Text, counted};
 use crate::output::{Report, Sink};
+use crate::session::Options;
 use crate::session::Session;
 use crate::spec::{Command, FlagSpec, Parsed, Spec};
 use crate::words::printable;
@@ -51,7 +52,7 @@ const MAX_KEYS: u64 = 100_000;
 
 /// What to measure.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Plan {
+pub(crate) struct Plan {
     /// Clients, each with one request in flight.
     pub clients: usize,
     /// Connections that the clients share.
@@ -92,7 +93,7 @@ impl Command for Plan {
 
 /// The answer of `bench`.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Measured {
+pub(crate) struct Measured {
     /// Successful operations per second.
     pub ops_per_s: f64,
     /// The median latency, in microseconds.
@@ -135,7 +136,7 @@ impl Report for Measured {
 
 /// Shares of the operations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Mix {
+pub(crate) struct Mix {
     set: u64,
     get: u64,
 }
@@ -198,7 +199,7 @@ pub(crate) async fn measure(
     options: &Options,
     reads: Consistency,
 ) -> Result<Measured, Error> {
-    let new_client = |_| Client::with_options(config.clone(), options.clone());
+    let new_client = |_| options.builder(config.clone()).build();
     let connections: Vec<Client> = (0..plan.connections).map(new_client).collect::<Result<_, _>>()?;
     connect(&connections).await?;
     let latency_us = latencies();
@@ -332,7 +333,7 @@ mod tests {
         for millis in [1, 2, 3, 4] {
             tally.count(Duration::from_millis(millis), Ok(()));
         }
-        let error = Client::connect(ClientConfig::default()).unwrap_err();
+        let error = kv_client::ClientBuilder::from(ClientConfig::default()).build().unwrap_err();
         tally.count(Duration::from_secs(9), Err(error.clone()));
         let measured = measured(&tally, Duration::from_secs(2));
         assert_eq!((measured.ops_per_s, measured.errors), (2.0, 1));

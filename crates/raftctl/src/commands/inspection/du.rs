@@ -84,7 +84,7 @@ impl Usage {
         let mut next = Some(AnnexCursor::default());
         while let Some(cursor) = next {
             let listing = AnnexListing { prefix: self.prefix.clone(), cursor };
-            let Some(page) = session.client().redis_keys(listing, session.reads()).await? else { return Ok(None) };
+            let page = session.client().redis_keys(listing, session.reads()).await?;
             for (name, size_bytes) in page.keys {
                 // The database is never a group, whatever the separator is.
                 let database_bytes = folder_bytes(&name, NAMESPACE.len(), b"/").unwrap_or_default();

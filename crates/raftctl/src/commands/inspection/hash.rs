@@ -9,8 +9,7 @@ use kv_store::protocol::AnnexPosition;
 use crate::error::CommandError;
 use crate::output::json::{Json, joined, json, optional};
 use crate::output::text::Text;
-use crate::output::{Note, Report, Sink};
-use crate::redis_data;
+use crate::output::{Report, Sink};
 use crate::session::Session;
 use crate::spec::{Command, FlagSpec, Spec};
 
@@ -34,31 +33,24 @@ pub(crate) struct CompareHashes {
 impl Command for CompareHashes {
     type Report = Compared;
 
-    async fn run(&self, session: &Session, sink: &mut dyn Sink) -> Result<Compared, CommandError> {
+    async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Compared, CommandError> {
         let store = session.client().state_hash(self.revision.map(Revision)).await?;
         // The others have used up one timeout already.
         let answered = store.hashes.iter().filter(|(_, hash)| hash.is_some()).map(|(id, _)| *id).collect();
-        let RedisHashes { position, hashes, mut too_old } = session.client().redis_hashes(answered).await?;
-
-        too_old.retain(|_, level| *level >= redis_state::FEATURE_LEVEL);
-        let not_covered: Vec<u64> = too_old.into_keys().collect();
-        if let Some(note) = redis_data::too_old(&not_covered) {
-            sink.send(&Note(note));
-        }
+        let RedisHashes { position, hashes } = session.client().redis_hashes(answered).await?;
 
         let redis = in_hexadecimal(hashes);
         let equal = store.is_equal() && is_equal(&redis);
         Ok(Compared {
             all: Hashes { revision: store.revision.0, hashes: in_hexadecimal(store.hashes), equal },
             redis: (!redis.is_empty()).then_some((position, redis)),
-            not_covered,
         })
     }
 }
 
 /// The answer of `hash`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Hashes {
+pub(crate) struct Hashes {
     /// The revision at which the hashes were computed.
     pub revision: u64,
     /// By node ID: 32 hexadecimal digits, or `None` if the member did not answer in time.
@@ -87,8 +79,6 @@ pub(crate) struct Compared {
     pub(crate) all: Hashes,
     /// `None` if the cluster has never had a Redis client.
     pub(crate) redis: Option<(AnnexPosition, Vec<NodeHash>)>,
-    /// The nodes that are too old to report a hash of their Redis data.
-    pub(crate) not_covered: Vec<u64>,
 }
 
 impl Report for Compared {
@@ -121,7 +111,6 @@ impl Report for Compared {
         joined([
             json!({"ok": true, "op": "hash", "revision": revision, "hashes": by_node(hashes), "equal": equal}),
             optional("redis", redis),
-            optional("redis_not_covered", Some(&self.not_covered).filter(|nodes| !nodes.is_empty())),
         ])
     }
 

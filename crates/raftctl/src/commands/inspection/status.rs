@@ -13,7 +13,7 @@ use crate::output::escape::harmless;
 use crate::output::json::{Json, joined, json, optional};
 use crate::output::text::{Text, table};
 use crate::output::units::size;
-use crate::output::{Note, Report, Sink};
+use crate::output::{Report, Sink};
 use crate::redis_data;
 use crate::session::Session;
 use crate::spec::{Command, Spec};
@@ -32,12 +32,8 @@ pub(crate) struct ShowStatus;
 impl Command for ShowStatus {
     type Report = StatusReport;
 
-    async fn run(&self, session: &Session, sink: &mut dyn Sink) -> Result<StatusReport, CommandError> {
+    async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<StatusReport, CommandError> {
         let overview = session.client().overview().await.map_err(with_next_step)?;
-        if let Some(note) = redis_data::too_old(&redis_data::silent_nodes(&overview)) {
-            sink.send(&Note(note));
-        }
-
         let problems = Problems::of(&overview);
         let Overview { cluster, level, memory, mut redis, replication, .. } = overview;
         if !redis.values().any(AnnexStatus::is_used) {
@@ -57,7 +53,7 @@ fn with_next_step(error: kv_client::Error) -> CommandError {
 
 /// The answer of `status`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Status {
+pub(crate) struct Status {
     /// The cluster ID, once the cluster is formed.
     pub cluster: Option<String>,
     /// The leader, if there is one.
@@ -72,7 +68,7 @@ pub struct Status {
 
 /// One member in `status`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Node {
+pub(crate) struct Node {
     /// The node ID.
     pub id: u64,
     /// Its address for clients, if known.
@@ -83,7 +79,7 @@ pub struct Node {
 
 /// The state of a reachable member.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NodeState {
+pub(crate) struct NodeState {
     /// Its role.
     pub role: String,
     /// Its term.

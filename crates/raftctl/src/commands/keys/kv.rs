@@ -146,7 +146,7 @@ impl Command for Get {
 
 /// A value and its metadata.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Value {
+pub(crate) struct Value {
     /// The bytes.
     pub value: Vec<u8>,
     /// The revision that created the key.
@@ -225,7 +225,7 @@ pub(crate) const STANDARD_INPUT_RUNS_ALONE: &str = "`set KEY -` reads standard i
 
 /// The source of the value of a `set`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ValueSource {
+pub(crate) enum ValueSource {
     /// The command line.
     Given(Vec<u8>),
     /// Standard input, to its end: `set KEY -`.
@@ -347,7 +347,7 @@ async fn put_existing(op: &'static str, session: &Session, put: Put) -> Result<W
     Ok(Written { op, set: done.succeeded, needs_key: true, revision: done.revision.0 })
 }
 
-/// Whether `value` is too large for the first release's requests.
+/// Whether `value` is too large for the plain requests.
 pub(super) const fn is_large(value: &[u8]) -> bool {
     value.len() > MAX_VALUE_BYTES
 }

@@ -184,7 +184,7 @@ impl Scan {
         keys_within(&self.prefix, self.from.as_deref(), self.to.as_deref())
     }
 
-    /// Reads in the first release's form, which takes one round trip. Returns `None` if that cannot give the whole answer: it has
+    /// Reads in the plain form, which takes one round trip. Returns `None` if that cannot give the whole answer: it has
     /// no end bound, and the servers end its page at a limit of their own.
     async fn read_at_once(&self, session: &Session, limit: u32) -> Result<Option<Scanned>, CommandError> {
         if self.to.is_some() {
@@ -280,7 +280,7 @@ impl Command for Scan {
 
 /// A page of `scan`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Page {
+pub(crate) struct Page {
     /// The keys, in order.
     pub items: Vec<Entry>,
     /// The first key of the next page, if any.
@@ -291,7 +291,7 @@ pub struct Page {
 
 /// One key of a page.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Entry {
+pub(crate) struct Entry {
     /// The key.
     pub key: Vec<u8>,
     /// Its value; `None` with `--keys`.

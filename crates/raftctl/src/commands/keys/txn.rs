@@ -61,45 +61,29 @@ pub(crate) struct Transact {
 impl Command for Transact {
     type Report = Transacted;
 
-    /// The first release's form takes one round trip, and works with every server. The general form takes over if that one has
+    /// The plain form takes one round trip. The general form takes over if that one has
     /// refused the transaction for a limit of its own.
     ///
-    /// With a scan, the order is reversed: the first form would cut its answer short, and still apply the writes.
+    /// With a scan, the order is reversed: the plain form would cut its answer short, and still apply the writes.
     async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Transacted, CommandError> {
-        let first_form = self.txn.to_v1();
+        let plain_form = self.txn.to_plain();
         let mut refusal = None;
-        if let Some(transaction) = first_form.as_ref().filter(|transaction| !has_scan(transaction)) {
-            match run_first_form(session, transaction).await {
-                Err(error) if is_limit_of_first_form(&error) && self.has_room_for_reads(session).await => {
-                    refusal = Some(error)
-                }
+        if let Some(transaction) = plain_form.as_ref().filter(|transaction| !has_scan(transaction)) {
+            match run_plain_form(session, transaction).await {
+                Err(error) if is_limit_of_plain_form(&error) => refusal = Some(error),
                 done => return Ok(done?),
             }
         }
 
         let op = Op::Txn(self.txn.clone());
-        match (session.client().execute(op.clone()).await, refusal, first_form) {
+        match (session.client().execute(op.clone()).await, refusal, plain_form) {
             (Ok(done), ..) => general_results(&op, done),
             (Err(error), Some(refusal), _) if is_unsupported(&error) => Err(refusal.into()),
             (Err(error), None, Some(transaction)) if is_unsupported(&error) => {
-                Ok(run_first_form(session, &transaction).await?)
+                Ok(run_plain_form(session, &transaction).await?)
             }
             (Err(error), ..) => Err(write_error(error, has_large_value(&op))),
         }
-    }
-}
-
-impl Transact {
-    /// Whether the general form would do all its reads. Below [`ANY_SIZE_LEVEL`], that has room only for the largest value, and
-    /// would apply the writes without the other reads.
-    async fn has_room_for_reads(&self, session: &Session) -> bool {
-        let reads_once = |branch: &[Op]| branch.iter().filter(|op| op.only_reads()).count() <= 1;
-        if reads_once(&self.txn.then) && reads_once(&self.txn.otherwise) {
-            return true;
-        }
-
-        let status = session.client().overview().await.ok().and_then(|overview| overview.level);
-        status.is_some_and(|status| status.level >= ANY_SIZE_LEVEL)
     }
 }
 
@@ -147,27 +131,27 @@ fn read_step(get: &Get, OpPage { mut items, counted, next }: OpPage) -> Step {
     }
 }
 
-// --- the first release's form, which every server executes -----------------------------------------------------------
+// --- the plain form, which every server executes -----------------------------------------------------------
 
 fn has_scan(transaction: &Transaction) -> bool {
     transaction.then.iter().chain(&transaction.otherwise).any(|operation| matches!(operation, Operation::Scan { .. }))
 }
 
 /// Nothing was applied then.
-fn is_limit_of_first_form(error: &kv_client::Error) -> bool {
+fn is_limit_of_plain_form(error: &kv_client::Error) -> bool {
     error.refusal() == Some(&Refusal::AnswerTooLarge)
-        || (error.kind() == ErrorKind::TooLarge && says(&error.to_string(), Meaning::TooLongForFirstForm))
+        || (error.kind() == ErrorKind::TooLarge && says(&error.to_string(), Meaning::TooLongForPlainForm))
 }
 
-async fn run_first_form(session: &Session, transaction: &Transaction) -> Result<Transacted, kv_client::Error> {
+async fn run_plain_form(session: &Session, transaction: &Transaction) -> Result<Transacted, kv_client::Error> {
     let written = session.client().transact(transaction.clone()).await?;
     let succeeded = written.result.succeeded;
     let operations = if succeeded { &transaction.then } else { &transaction.otherwise };
-    let results = operations.iter().zip(written.result.results).map(first_form_step).collect();
+    let results = operations.iter().zip(written.result.results).map(plain_form_step).collect();
     Ok(Transacted { succeeded, results, revision: written.revision.0 })
 }
 
-fn first_form_step((operation, result): (&Operation, OperationResult)) -> Step {
+fn plain_form_step((operation, result): (&Operation, OperationResult)) -> Step {
     match result {
         OperationResult::Got(item) => {
             let key = if let Operation::Get { key } = operation { key.to_vec() } else { Vec::new() };
@@ -307,10 +291,10 @@ mod tests {
     #[test]
     fn the_form_follows_from_the_size_of_the_values() {
         for text in ["then set k V", "then else set k V", "if value(k) == V then"] {
-            let has_first_form = |size_bytes| {
-                syntax::parse(text.replace('V', &"v".repeat(size_bytes)).as_bytes()).unwrap().txn.to_v1().is_some()
+            let has_plain_form = |size_bytes| {
+                syntax::parse(text.replace('V', &"v".repeat(size_bytes)).as_bytes()).unwrap().txn.to_plain().is_some()
             };
-            assert!(has_first_form(MAX_VALUE_BYTES) && !has_first_form(MAX_VALUE_BYTES + 1), "{text}");
+            assert!(has_plain_form(MAX_VALUE_BYTES) && !has_plain_form(MAX_VALUE_BYTES + 1), "{text}");
         }
     }
 

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use kv_client::{Client, ClientConfig, Consistency, Options, ScanRequest};
+use crate::session::Options;
+use kv_client::{Client, ClientConfig, Consistency, ScanRequest};
 use tokio::runtime::Handle;
 use tokio::task::JoinSet;
 
@@ -33,11 +34,8 @@ impl LiveKeys {
     pub(super) fn new(runtime: Handle, config: &ClientConfig, options: &Options, observer: Option<Client>) -> Self {
         let alone = |endpoint: &String| ClientConfig { endpoints: vec![endpoint.clone()], ..config.clone() };
         // The session has rejected invalid endpoints already.
-        let clients = config
-            .endpoints
-            .iter()
-            .filter_map(|endpoint| Client::with_options(alone(endpoint), options.clone()).ok())
-            .collect();
+        let clients =
+            config.endpoints.iter().filter_map(|endpoint| options.builder(alone(endpoint)).build().ok()).collect();
         Self { runtime, clients, observer }
     }
 

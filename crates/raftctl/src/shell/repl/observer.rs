@@ -4,11 +4,12 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use kv_client::{Client, ClientConfig, NodeReport, Options, Overview};
+use kv_client::{Client, ClientConfig, NodeReport, Overview};
 
 use super::above::Above;
 use crate::outage::Outage;
 use crate::output::escape::harmless;
+use crate::session::Options;
 use crate::session::Session;
 
 /// The interval between status requests.
@@ -152,7 +153,7 @@ impl Observer {
 
 /// Creates a client of its own, so that status requests do not affect the routing of commands.
 pub(super) fn client(config: &ClientConfig, options: &Options) -> Option<Client> {
-    Client::with_options(config.clone(), options.clone()).ok()
+    options.builder(config.clone()).build().ok()
 }
 
 #[cfg(test)]

@@ -128,7 +128,7 @@ impl Observer for Publisher {
         self.published.store_bytes.store(machine.store().live_bytes(), Ordering::Relaxed);
         let facts = Facts {
             leader: replica.leadership().map(|leadership| (leadership.leader, leadership.term.0)),
-            has_level: machine.feature_level() >= redis_state::FEATURE_LEVEL,
+            has_level: machine.feature_level() >= redis_state::WRITER_LEVEL,
             is_used: machine.redis().progress().epoch > 0 || self.has_password,
             is_full,
             condition: Condition {

@@ -85,7 +85,7 @@ impl User for Account {
     }
 
     fn login(&self) -> Option<Vec<u8>> {
-        postcard::to_extend(&(&self.name, self.logged_in?), Vec::new()).ok()
+        postcard::to_vec(&(&self.name, self.logged_in?)).ok()
     }
 
     fn with_login(&self, login: &[u8]) -> Option<Arc<dyn User>> {

@@ -99,7 +99,7 @@ fn body_of(response: Bytes) -> io::Result<Bytes> {
     };
     let body = response.slice(head_bytes..);
     if head.code != Some(StatusCode::OK.as_u16()) {
-        return Err(io::Error::other("it does not serve the live view, or is of an earlier release"));
+        return Err(io::Error::other("it does not serve the live view"));
     }
     let length = head.headers.iter().find(|header| header.name.eq_ignore_ascii_case("content-length"));
     let is_complete = length.is_some_and(|length| length.value == body.len().to_string().as_bytes());

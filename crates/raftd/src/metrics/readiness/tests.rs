@@ -32,7 +32,7 @@ const CONTESTED: &str = "member: the node has formed a cluster of its own at the
 
 const SINGLE_FAULTS: &[Case] = &[
     (&[], |_| (), READY, &[]),
-    (&[Trouble::StatesDiffer], |_| (), READY, &[]),
+    (&[Trouble::StatesDiffer], |_| (), CORRUPT, &["recovered: {}"]),
     (&[Trouble::DiskOutdated], |_| (), NO_CONSENSUS, &["recovered: {}"]),
     (&[Trouble::Forked], |_| (), NO_CONSENSUS, &["recovered: {}"]),
     (&[Trouble::ClusterCopied], |_| (), NO_CONSENSUS, &["recovered: {}"]),

@@ -162,7 +162,7 @@ impl Redis {
         let known_term = replica.leader().and(replica.raft()).map(|raft| raft.term().0);
         gateway.contact.note_leader(Duration::from_nanos(world.now), known_term);
 
-        let has_level = replica.machine().feature_level() >= redis_state::FEATURE_LEVEL;
+        let has_level = replica.machine().feature_level() >= redis_state::WRITER_LEVEL;
         let leads = replica.raft().map(Raft::term).filter(|_| has_level && replica.leader() == Some(replica.id()));
         if std::mem::replace(&mut gateway.leads, leads) != leads {
             let is_late = leads.is_none() && !world.is_healed && self.random.chance(self.plan.oblivious_per_mille);

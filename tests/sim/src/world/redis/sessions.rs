@@ -20,7 +20,7 @@ pub(super) struct Way {
     pub(super) home: usize,
     /// `None` while it has no executor.
     pub(super) node: Option<usize>,
-    /// `None` behind a follower of an earlier release.
+    /// `None` for a connection that ends with its executor.
     pub(super) session: Option<Session>,
     pub(super) presence: Presence,
     pub(super) is_half_closed: bool,

@@ -289,7 +289,7 @@ impl<'a> Job<'a> {
             let mut next = Some(AnnexCursor::default());
             while let Some(cursor) = next {
                 let listing = AnnexListing { prefix: name_of(database), cursor };
-                let Some(page) = self.client.redis_keys(listing, Consistency::Linearizable).await? else { break };
+                let page = self.client.redis_keys(listing, Consistency::Linearizable).await?;
                 staying_bytes = staying_bytes.saturating_sub(page.keys.iter().map(|(_, size_bytes)| size_bytes).sum());
                 next = page.next;
             }

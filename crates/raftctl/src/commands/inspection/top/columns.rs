@@ -5,7 +5,6 @@ use kv_client::NodeStatistics;
 use super::figures::{Figures, Node};
 use crate::output::escape::harmless;
 use crate::output::units::{count, latency, size, uptime};
-use crate::redis_data;
 
 /// The space between two columns.
 const GAP: &str = "  ";
@@ -99,6 +98,6 @@ pub(super) fn warnings(figures: &Figures) -> Vec<String> {
     };
     match &figures.outage {
         Some(outage) => vec![harmless(outage)],
-        None => figures.nodes().filter_map(of_node).chain(redis_data::too_old(&figures.without_redis)).collect(),
+        None => figures.nodes().filter_map(of_node).collect(),
     }
 }

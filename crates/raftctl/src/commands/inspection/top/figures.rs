@@ -8,7 +8,6 @@ use kv_client::{ClusterStatus, NodeReport, NodeStatistics, Overview};
 use kv_store::protocol::AnnexStatus;
 
 use super::protocol::{Piece, Protocol};
-use crate::redis_data;
 
 /// How many intervals are kept: one for each column of a very wide chart.
 pub(super) const MAX_TREND: usize = 512;
@@ -19,8 +18,6 @@ pub(super) struct Figures {
     pub(super) cluster: ClusterStatus,
     statistics: BTreeMap<u64, NodeStatistics>,
     redis: BTreeMap<u64, AnnexStatus>,
-    /// The nodes that are too old to report their Redis data.
-    pub(super) without_redis: Vec<u64>,
     activities: BTreeMap<u64, Activity>,
     /// The activity of all nodes together, the latest first; `None` where no node has reported any.
     pub(super) trend: VecDeque<Option<Activity>>,
@@ -58,7 +55,6 @@ pub(super) struct Rates(BTreeMap<u64, f64>);
 impl Figures {
     pub(super) fn new(survey: Overview) -> Self {
         Self {
-            without_redis: redis_data::silent_nodes(&survey),
             cluster: survey.cluster,
             statistics: survey.statistics,
             redis: survey.redis,
@@ -74,7 +70,6 @@ impl Figures {
         self.activities = survey.statistics.iter().filter_map(activity).collect();
         self.trend.push_front(self.activities.values().cloned().reduce(Activity::plus));
         self.trend.truncate(MAX_TREND);
-        self.without_redis = redis_data::silent_nodes(&survey);
         self.cluster = survey.cluster;
         self.statistics = survey.statistics;
         self.redis = survey.redis;

@@ -94,13 +94,12 @@ fn text_says_why_figures_are_missing_and_escapes_what_servers_send() {
 }
 
 #[test]
-fn redis_data_has_a_line_of_its_own_and_nodes_that_do_not_report_it_are_named() {
+fn redis_data_has_a_line_of_its_own() {
     let redis = AnnexStatus { position: AnnexPosition { epoch: 2, part: 9 }, keys: 20, size_bytes: 30 << 20 };
     let level = Some(LevelStatus::new(5, 6, Vec::new()));
     let figures = Figures::new(Overview { level, redis: [(1, redis)].into(), ..survey_at(10, |_| ()) });
     for shown in [report::text(&figures), lines(&drawn(&figures, 80, 24, true)).join("\n")] {
         assert!(shown.contains("Redis keys (20) 30MiB, position 9@2"), "{shown}");
-        assert!(shown.contains("any Redis data of node 2 is not covered"), "{shown}");
     }
 }
 

@@ -51,8 +51,8 @@ impl Command for ConfirmDelete {
 
     async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Weighed, CommandError> {
         let exceeded_limit = match self.exceeded_limit(session).await {
-            // A user may delete keys that it cannot read, and an old server cannot list sizes.
-            Err(error) if error.is_denied() || error.kind() == kv_client::ErrorKind::Invalid => None,
+            // A user may delete keys that it cannot read.
+            Err(error) if error.is_denied() => None,
             weighed => weighed?,
         };
         Ok(Weighed { delete: self.0.clone(), exceeded_limit })

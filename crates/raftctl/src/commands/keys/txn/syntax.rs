@@ -175,7 +175,7 @@ impl Parser {
         })
     }
 
-    /// Whether a spelling of `flag` is next, with a value. Without a value it is a key, as in the first release.
+    /// Whether a spelling of `flag` is next, with a value. Without a value it is a key.
     fn is_flag(&self, flag: &[&str]) -> bool {
         flag.iter().any(|spelling| self.is_keyword(spelling)) && self.is_argument(1)
     }

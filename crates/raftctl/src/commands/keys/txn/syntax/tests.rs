@@ -2,9 +2,9 @@ use kv_client::{Comparison, Operation, Transaction};
 
 use super::*;
 
-/// Parses a text that the first release's form can express.
+/// Parses a text that the plain form can express.
 fn parse(text: &[u8]) -> Result<Transaction, String> {
-    Ok(super::parse(text)?.txn.to_v1().expect("it has the first form"))
+    Ok(super::parse(text)?.txn.to_plain().expect("it has the plain form"))
 }
 
 fn set(key: &str, value: &str) -> Operation {
@@ -141,7 +141,7 @@ fn no_input_panics() {
 
 fn general(text: &str) -> Txn {
     let transact = super::parse(text.as_bytes()).unwrap();
-    assert_eq!(transact.txn.to_v1(), None, "{text}");
+    assert_eq!(transact.txn.to_plain(), None, "{text}");
     transact.txn
 }
 

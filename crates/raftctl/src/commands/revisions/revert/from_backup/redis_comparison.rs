@@ -113,8 +113,7 @@ fn has_expiries(reply: &Reply, expected: &Reply) -> bool {
         (Reply::Array(deadlines), Reply::Array(expected)) => {
             deadlines.iter().zip(expected).all(|(deadline, expected)| has_expiries(deadline, expected))
         }
-        // Up to release 0.1.4, no field can expire and the command is unknown.
-        _ => true,
+        _ => false,
     }
 }
 

@@ -1,0 +1,36 @@
+//! Starts only the Raft node of a server, for a program that needs its handle.
+
+use kv_service::{ClientService, KvMachine, ServiceLimits};
+use raft_node::{Listeners, Node, NodeConfig, StartError};
+
+use crate::server::{Database, start_node};
+
+/// Starts only the node of a server in this process. It serves peers and `kv-client` over plain TCP, and has no TLS,
+/// HTTP or etcd API. This blocks until the node has recovered and listens.
+///
+/// Prefer [`Server`](crate::Server), which serves everything that the binary does.
+///
+/// # Errors
+/// If the data directory, an address or a setting cannot be used.
+pub fn start(config: NodeConfig, limits: ServiceLimits) -> Result<Database, StartError> {
+    start_node(config, ClientService::new(limits), |config, service| {
+        Node::start_with_service(config, KvMachine::new(), service)
+    })
+}
+
+/// Like [`start`], on sockets that are bound already, so that all addresses of a cluster are known before its first node
+/// starts.
+///
+/// Prefer [`Server`](crate::Server), which serves everything that the binary does.
+///
+/// # Errors
+/// As [`start`].
+pub fn start_on(
+    listeners: impl Into<Listeners>,
+    config: NodeConfig,
+    limits: ServiceLimits,
+) -> Result<Database, StartError> {
+    start_node(config, ClientService::new(limits), |config, service| {
+        Node::start_with_service_on(listeners, config, KvMachine::new(), service)
+    })
+}
