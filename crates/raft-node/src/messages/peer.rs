@@ -108,6 +108,14 @@ pub enum PeerMessage {
         /// The hash, if that state has one.
         hash: Option<u128>,
     },
+    /// In place of a `StateHash`, from a typed machine that exempts fields. A member that knows no exemptions ignores it, and would
+    /// take a `StateHash` for proof that its own state is wrong.
+    PartialHash {
+        /// The last entry applied to that state.
+        index: LogIndex,
+        /// The hash of the other fields.
+        hash: u128,
+    },
     /// Precedes the hash of a typed machine's state, once hashes have differed.
     FieldHashes {
         /// The last entry applied to that state.
@@ -280,6 +288,7 @@ impl PeerMessage {
             | Self::DiskFull
             | Self::CompareState { .. }
             | Self::StateHash { .. }
+            | Self::PartialHash { .. }
             | Self::FieldHashes { .. }
             | Self::StateReport(_)
             | Self::Elected { .. }
@@ -358,6 +367,7 @@ impl std::fmt::Display for PeerMessage {
             Self::CompareState { index } => write!(f, "CompareState at {index}"),
             Self::StateHash { index, hash: Some(hash) } => write!(f, "StateHash at {index}: {hash:032x}"),
             Self::StateHash { index, hash: None } => write!(f, "StateHash at {index}: none"),
+            Self::PartialHash { index, hash } => write!(f, "PartialHash at {index}: {hash:032x}"),
             Self::FieldHashes { index, .. } => write!(f, "FieldHashes at {index}"),
             Self::StateReport(report) => write!(f, "StateReport {report:?}"),
             Self::ReplyPart { id, offset, .. } => write!(f, "ReplyPart #{id} at {offset}"),

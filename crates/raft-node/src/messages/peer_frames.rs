@@ -64,6 +64,10 @@ enum Extension {
         index: u64,
         fields: FieldSums,
     },
+    PartialHash {
+        index: u64,
+        hash: u128,
+    },
 }
 
 /// The header of a frame of kind [`FrameKind::Node`]. New variants are appended.
@@ -232,6 +236,7 @@ impl PeerMessage {
             Self::FieldHashes { index, fields } => {
                 Extension::FieldHashes { index: index.0, fields: fields.clone() }.encode()
             }
+            Self::PartialHash { index, hash } => Extension::PartialHash { index: index.0, hash: *hash }.encode(),
             Self::Unknown => Extension::Unknown.encode(),
         };
         Frame::new(FrameKind::Node, &header, payload)
@@ -356,6 +361,7 @@ impl Extension {
             }
             Self::Echo { id, command } => PeerMessage::Echo { id, command },
             Self::NoStateHash { index } => PeerMessage::StateHash { index: LogIndex(index), hash: None },
+            Self::PartialHash { index, hash } => PeerMessage::PartialHash { index: LogIndex(index), hash },
             Self::Unknown => PeerMessage::Unknown,
             Self::FieldHashes { index, fields } => PeerMessage::FieldHashes { index: LogIndex(index), fields },
         }
@@ -404,6 +410,7 @@ mod tests {
             (PeerMessage::Echo { id: 7, command: data }, extension(&[5, 7, 1, b'x'])),
             (PeerMessage::StateHash { index, hash: None }, extension(&[6, 9])),
             (PeerMessage::FieldHashes { index, fields: FieldSums::default() }, extension(&[8, 9, 0])),
+            (PeerMessage::PartialHash { index, hash: 5 }, extension(&[9, 9, 5])),
             (PeerMessage::StateReport(StateReport::Behind(Duration::from_secs(2))), report(2_000)),
             (PeerMessage::StateReport(StateReport::Unusable), report(u128::MAX)),
         ] {

@@ -206,13 +206,13 @@ fn a_change_that_would_lose_a_field_is_refused_and_fails_the_rehearsal() {
         enum Old {
             Removed(User), Renamed(User), Moved(User), Aliased(User), Retired(User), Variant { mail: u8 },
             Tagged(Tagged<User>), Flat(Flat<User>), Untagged(Untagged<u8, User>), InMap(BTreeMap<String, User>),
-            BelowAlias(Plain<User>), BesideNamesake(User, User), InList(Vec<Ticket>), InUntagged(Plain<User>), Other { mail: Kind },
+            BelowAlias(Plain<User>), BesideNamesake(User, User), InList(Vec<Ticket>), InUntagged(Plain<User>), Other { mail: Kind }, Keys { mail: BTreeMap<String, ()> }, Zeros { mail: Vec<u8> },
         }
         enum New {
             Removed(Removed), Renamed(Renamed), Moved(Moved), Aliased(Aliased), Retired(Retired), Variant { email: Option<u8> },
             Tagged(Tagged<Renamed>), Flat(Flat<Renamed>), Untagged(Untagged<u8, Renamed>), InMap(BTreeMap<String, Renamed>),
             BelowAlias(Holder), BesideNamesake(User, Renamed), InList(Vec<NewTicket>),
-            InUntagged(Untagged<Plain<Renamed>, Defaulted>), Other { mail: FewerKinds },
+            InUntagged(Untagged<Plain<Renamed>, Defaulted>), Other { mail: FewerKinds }, Keys {}, Zeros {},
         }
 
         enum Ticket { Open {}, Closed { mail: u8 } }
@@ -236,6 +236,8 @@ fn a_change_that_would_lose_a_field_is_refused_and_fails_the_rehearsal() {
         (Old::BesideNamesake(User { mail: Some(2), ..USER }, USER), "mail"),
         (Old::InList(vec![Ticket::Open {}, Ticket::Closed { mail: 1 }]), "mail"),
         (Old::InUntagged(plain(USER)), "mail"),
+        (Old::Keys { mail: [("ada".to_owned(), ())].into() }, "mail"),
+        (Old::Zeros { mail: vec![0, 0] }, "mail"),
         (Old::Other { mail: Kind::Parcel }, "mail"),
     ] {
         let line = format!(r#"UNCHECKED_FIELDS: &[&str] = &["{field}"];"#);
