@@ -20,11 +20,7 @@ pub(crate) fn check_write(write: &AnyWrite, node: &mut Node<'_>) -> Result<(), R
         "transactions of this size or form"
     };
 
-    check_level(level, features, node).map_err(|error| match write.pin() {
-        // Its client has an older form of it, and sends that at once after this kind, as it does for a server that is older.
-        Some(_) => RequestError { kind: RequestErrorKind::Invalid, ..error },
-        None => error,
-    })
+    check_level(level, features, node)
 }
 
 /// Checks that the cluster has reached `level`, which `features` need.

@@ -56,7 +56,7 @@ fn a_lowered_number_of_operations_holds() {
 }
 
 #[test]
-fn a_transaction_that_the_first_release_could_run_needs_no_feature_level() {
+fn a_plain_transaction_needs_no_feature_level() {
     let cluster = Cluster::start_with(1, &["--max-feature-level", "0"]);
     let ctl = cluster.ctl();
     assert_eq!(ctl.run(&["txn", "then set a 1; scan a"]).done()["results"][1]["items"][0]["value"], "1");

@@ -214,7 +214,6 @@ counts! {
     SteppedDownWithin => "leaders that stepped down within a command",
     Outlined => "outlined transactions compared with the model",
     OutlinedRetried => "of these, transactions that took several requests",
-    FellBack => "outlined writes that fell back to the form of feature level 3",
     SupersededRead => "reads of a put that their transaction replaced",
     PageListed => "pages of listings compared with the model",
     PageSavedByPin => "of these, pages of a compacted revision that a pin had kept",

@@ -88,7 +88,7 @@ impl Scenario {
             settings.supported_levels.iter_mut().for_each(|level| *level = (*level).max(1));
         }
         let mut of_sizes = Random::new(seed, 16);
-        // The earlier version may be the last release, which has operations but not those of any size.
+        // The earlier version may be one that has operations but not those of any size.
         let least_level = of_sizes.pick(&[0, 0, 0, OPS_LEVEL, OPS_LEVEL]);
         settings.supported_levels.iter_mut().for_each(|level| *level = (*level).max(least_level));
         settings.draw_sizes(&mut of_sizes, nodes + joining_nodes);

@@ -204,7 +204,6 @@ impl World {
             waits_for: Waits::Pause,
             requests: 0,
             visits: Vec::new(),
-            falls_back: false,
             write: None,
             refusal: None,
             is_too_early: false,

@@ -94,8 +94,6 @@ struct Operation {
     requests: u32,
     /// The requests that were sent to a running server.
     visits: Vec<Visit>,
-    /// Whether the last response has made an outlined write fall back.
-    falls_back: bool,
     /// The envelope that was sent last.
     write: Option<WriteId>,
     /// The store's refusal, if that was the last response.
@@ -120,7 +118,6 @@ struct Operation {
 struct Visit {
     store: StoreId,
     oldest: Revision,
-    feature_level: u32,
 }
 
 /// What the driver of a call waits for.

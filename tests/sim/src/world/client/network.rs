@@ -6,8 +6,7 @@ use bytes::Bytes;
 use kv_client::simulation::{ConnectionError, Greeting};
 use kv_store::Refusal;
 use kv_store::api::{self, RequestBody, RequestErrorKind, Response, ResponseBody};
-use kv_store::ops::{OpRequest, Write};
-use kv_store::protocol::ANY_SIZE_LEVEL;
+use kv_store::ops::OpRequest;
 use raft_net::{Frame, FrameKind};
 use raft_node::driver::ClientEvent;
 use raft_node::{ConnectionId, Serves};
@@ -18,7 +17,6 @@ use crate::coverage::Count;
 use crate::envelope;
 use crate::node::{KvEvent, ProcessEvent, index_at};
 use crate::time::{MILLIS, SECONDS};
-use crate::workload::Request;
 use crate::world::{Event, Owner, World};
 
 /// How a server takes a new connection.
@@ -127,9 +125,9 @@ impl World {
 
     fn note_visit(&mut self, client: usize, node: usize) {
         let (Some(store), Some(process)) = (self.store_of(node), &self.node(node).process) else { return };
-        let (oldest, feature_level) = (process.store().oldest_revision(), process.store().feature_level());
+        let oldest = process.store().oldest_revision();
         if let Some(operation) = &mut self.client(client).operation {
-            operation.visits.push(Visit { store, oldest, feature_level });
+            operation.visits.push(Visit { store, oldest });
         }
     }
 
@@ -166,15 +164,11 @@ impl World {
         }
         operation.refusal = refusal_in(&response);
         operation.is_too_early = response.body.as_ref().is_err_and(|error| error.kind == RequestErrorKind::NotReady);
-        let is_invalid = response.body.as_ref().is_err_and(|error| error.kind == RequestErrorKind::Invalid);
-        let falls_back = is_invalid && operation.may_fall_back();
-        operation.falls_back = falls_back;
         if let Err(error) = &response.body {
             if error.maybe_applied {
                 self.coverage.count(Count::LeaderChanged);
             }
             match error.kind {
-                RequestErrorKind::Invalid if falls_back => self.coverage.count(Count::FellBack),
                 RequestErrorKind::Invalid => {
                     let what = format!("a request is answered: {error}");
                     return self.require(Err(Violation::new("Clients and servers understand each other", what)));
@@ -205,22 +199,9 @@ impl World {
         let Some(operation) = &mut self.client(client).operation else { return };
         match operation.write.replace(write) {
             Some(before) if before == write => self.coverage.count(Count::WriteRetried),
-            // Its first form may be in the log by way of another server, and only the sequence number identifies the two.
-            Some(before) if operation.falls_back => {
-                let what = format!("write {} falls back as write {}", before.1, write.1);
-                self.require(Err(Violation::new("Exactly once, and no acknowledged write is lost", what)));
-            }
             Some(before) => self.check_not_applied(before),
             None => {}
         }
-    }
-}
-
-impl Operation {
-    /// Whether it is an outlined write whose server may not have reached the feature level for that.
-    fn may_fall_back(&self) -> bool {
-        let is_behind = self.visits.last().is_some_and(|visit| visit.feature_level < ANY_SIZE_LEVEL);
-        is_behind && matches!(self.request, Request::Op(Write::Outlined(..)))
     }
 }
 
