@@ -184,7 +184,8 @@ fn read_only_tools_need_no_write_permission() {
     // Root may write everything, so then the tools run as user nobody, who may not enter the folder of the build.
     let public = tempfile::tempdir().unwrap();
     let (program, data) = (public.path().join("raftd"), public.path().join("data"));
-    fs::copy(&programs().raftd, &program).unwrap();
+    // In this process, the fork of another test could inherit the open file, which then could not be executed.
+    assert!(Command::new("cp").arg(&programs().raftd).arg(&program).status().unwrap().success());
     fs::create_dir(&data).unwrap();
     let allow = |path: &Path, mode| fs::set_permissions(path, Permissions::from_mode(mode)).unwrap();
     for file in fs::read_dir(cluster.node(1).data()).unwrap().map(Result::unwrap) {

@@ -108,12 +108,37 @@ fn it_passes_the_rehearsal_of_an_upgrade() {
     }
 }
 
-/// Two of three replicas often agree on its order by chance, and so does a copy with its original.
 #[test]
-fn a_text_with_two_entries_of_a_hash_map_gets_no_replica_quarantined() {
-    for _ in 0..20 {
-        assert_runs(&[(0, Shape::Json { json: JsonText([(1, 1), (2, 2)].into()) })].into());
+fn a_text_that_is_made_from_a_hash_map_runs_with_its_exemption() {
+    assert_runs(&[(0, Shape::Json { json: JsonText([(1, 1), (2, 2)].into()) })].into());
+}
+
+/// Two of three replicas often agree on its order by chance.
+#[test]
+fn such_a_text_without_an_exemption_is_named_and_gets_no_replica_quarantined() {
+    #[derive(Serialize, Deserialize)]
+    struct Varying {
+        text: JsonText,
     }
+
+    impl App for Varying {
+        type Command = ();
+        type Reply = ();
+
+        fn apply(&mut self, (): (), _: Committed) {}
+    }
+
+    let mut logs = String::new();
+    for _ in 0..20 {
+        let mut cluster = AppCluster::new(3, || Varying { text: JsonText([(1, 1), (2, 2)].into()) });
+        cluster.rig.run_for(5 * SECOND);
+
+        for id in cluster.rig.ids() {
+            assert_eq!(cluster.rig.replica(id).status().counters.quarantines, 0, "{}", cluster.logged(id));
+            logs += &cluster.logged(id);
+        }
+    }
+    assert!(logs.contains("the field `text` would be encoded differently each time"), "{logs}");
 }
 
 #[tokio::test]
