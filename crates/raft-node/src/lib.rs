@@ -141,6 +141,7 @@ pub mod network {
     pub use crate::io::net::deadline::Deadline;
     #[cfg(unix)]
     pub use crate::io::net::listeners::Listeners;
+    #[cfg(unix)]
     pub use crate::io::net::network::{Gate, Incoming, Network, Routed, Router};
     pub use crate::server::handshake_rules::Serves;
 }
