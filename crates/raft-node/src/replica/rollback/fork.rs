@@ -28,6 +28,8 @@ pub(in crate::replica) struct ForkCheck {
     remembered_term: Option<Term>,
     /// The latest term whose leader has found where the two logs agree.
     matched_term: Term,
+    /// The latest term in which this server has rejected entries with a hint.
+    hinted_term: Term,
     pub(in crate::replica) notices: Notices,
 }
 
@@ -69,6 +71,13 @@ impl ForkCheck {
         // The leader may lack the entry that a rejection hints at, so each further hint is in doubt too.
         if matches!(result, AppendResult::Matched(_)) {
             self.matched_term = term;
+
+            // What follows a hint has just come from this leader, which would take another rejection for a duplicate.
+            if self.hinted_term == term {
+                return None;
+            }
+        } else {
+            self.hinted_term = term;
         }
 
         let raft = shared.raft()?;

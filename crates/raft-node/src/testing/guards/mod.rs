@@ -118,7 +118,7 @@ guards! {
     /// A peer is rejected as the copy of another process.
     CloneRejection: Clone;
     /// A peer is asked to dial again, until it is known whether its former process has ended.
-    Deferral: Restart | Clone;
+    Deferral: Restart | Clone | RolledBackDisk;
     /// A node takes no part, because it belongs to a copy of its cluster.
     CopyRejection: CopiedCluster;
     /// A node stops serving because it was removed from the cluster.
