@@ -1,7 +1,7 @@
 //! Images of disks: all are restored, a majority returns to old ones, or a second cluster starts from them.
 //!
 //! Raft promises nothing then. raftd promises that every acknowledged write stays on some disk, and that a cluster whose
-//! volumes are all restored becomes whole without an operator.
+//! volumes are all restored becomes whole without an operator, if one history has a majority.
 
 use std::collections::BTreeMap;
 
@@ -222,10 +222,22 @@ fn await_whole(world: &mut World, members: &[usize]) {
         }
 
         let Some((node, what)) = find_outsider(world, members) else { return };
+        if world.now >= limit && is_split_evenly(world) {
+            return;
+        }
         if world.now >= limit {
             return world.judge_guard(node, Guard::Exclusion, &what);
         }
     }
+}
+
+/// The limit that the manual names: half of the voters have noticed that the others have another history, so neither has a majority.
+fn is_split_evenly(world: &World) -> bool {
+    let trouble = |node: usize| world.node(node).process.as_ref()?.server.replica().trouble();
+    let voters = voters(world);
+    let forked = voters.iter().filter(|node| trouble(**node) == Some(Trouble::Forked)).count();
+
+    forked > 0 && 2 * forked == voters.len()
 }
 
 /// A member that keeps the cluster from being whole, and why.

@@ -246,6 +246,43 @@ fn two_leaders_of_one_term_are_noticed_after_a_second_hint() {
     check_rejoins(&mut cluster, n(1));
 }
 
+/// The next leader's first message has its no-op, which fits the end of both logs.
+#[test]
+fn two_histories_that_end_at_the_same_position_are_noticed() {
+    let mut cluster = Cluster::formed(3, 1);
+    let all = cluster.ids();
+    all.iter().for_each(|id| kill(&mut cluster, *id));
+    let images = [n(2), n(3)].map(|id| cluster.server(id).disk.copy());
+
+    let write_and_end = |cluster: &mut Cluster, ids: &[NodeId]| {
+        assert!(cluster.run_until(|cluster| cluster.agreed_leader().is_some()));
+
+        // Real clocks would not give both histories the same stamps either.
+        cluster.run_for(Duration::from_millis(ids.len() as u64));
+        cluster.write(5);
+        pass(cluster, 2);
+
+        let last = cluster.replica(n(2)).raft().unwrap().log().last_position();
+        ids.iter().for_each(|id| kill(cluster, *id));
+        last
+    };
+    all.iter().for_each(|id| start(&mut cluster, *id));
+    let end_of_first = write_and_end(&mut cluster, &all);
+
+    start_on(&mut cluster, n(2), &images[0]);
+    start_on(&mut cluster, n(3), &images[1]);
+    assert_eq!(write_and_end(&mut cluster, &all[1..]), end_of_first);
+
+    // It is there for the first message, and cannot win the election.
+    all.iter().for_each(|id| start(&mut cluster, *id));
+    cluster.paused.insert(n(1));
+    assert!(cluster.step_until(|cluster| all[1..].iter().any(|id| cluster.replica(*id).leader() == Some(*id))));
+    cluster.paused.clear();
+
+    assert!(cluster.run_until(|cluster| cluster.logged(n(1)).contains("ALARM")));
+    assert!(cluster.logged(n(1)).contains("leads with entry"), "{}", cluster.logged(n(1)));
+}
+
 /// Its state at the end of the leader's log is that of its own history.
 #[test]
 fn a_server_with_the_longer_history_compares_no_state() {

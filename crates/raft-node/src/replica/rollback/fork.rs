@@ -88,20 +88,25 @@ impl ForkCheck {
         let is_from_failed_leader =
             |position: &LogPosition| !has_new_commit && self.restored_term < position.term && position.term < term;
 
+        // This server brings entries that no peer has seen it store.
+        let is_unseen = |position: &LogPosition| {
+            position.term <= self.restored_term && self.remembered_term.is_some_and(|known| known < position.term)
+        };
+
         let (prev, agreed) = match result {
             AppendResult::Matched(index) => {
                 // The leader's no-op may already follow such entries.
                 let mut ends_of_terms = log.terms().map(|(_, last)| last);
                 let inherited = ends_of_terms.find(|last| last.term < term).filter(|last| last.index <= index);
-                let agreed = inherited.filter(is_from_failed_leader).or(log.position(index))?;
+                let agreed =
+                    inherited.filter(|last| is_from_failed_leader(last) || is_unseen(last)).or(log.position(index))?;
                 (agreed, agreed)
             }
             AppendResult::Mismatch { prev, hint } => (prev, hint),
         };
 
         let is_in_doubt = if agreed.term <= self.restored_term {
-            // This server brings entries that no peer has seen it store.
-            self.remembered_term.is_some_and(|remembered| remembered < agreed.term)
+            is_unseen(&agreed)
         } else if is_from_failed_leader(&agreed) {
             true
         } else {
