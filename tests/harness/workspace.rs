@@ -75,15 +75,11 @@ pub fn document(name: &str) -> String {
 }
 
 /// The folder of each crate in `crates`, sorted.
-///
-/// # Panics
-/// If `crates` cannot be read.
 pub fn crate_folders() -> Vec<PathBuf> {
     let crates = workspace_root().join("crates");
-    let entries = std::fs::read_dir(&crates).unwrap_or_else(|error| panic!("{}: {error}", crates.display()));
+    let folders = packages().into_iter().filter_map(|package| Some(package.manifest.parent()?.to_owned()));
 
-    let mut folders: Vec<_> = entries.map_while(Result::ok).map(|entry| entry.path()).collect();
-    folders.retain(|path| path.is_dir());
+    let mut folders = Vec::from_iter(folders.filter(|folder| folder.starts_with(&crates)));
     folders.sort();
     folders
 }

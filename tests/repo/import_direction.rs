@@ -12,8 +12,8 @@ type Imports = BTreeMap<String, BTreeSet<String>>;
 #[test]
 fn modules_import_each_other_in_one_direction() {
     let root = workspace_root();
-    let others =
-        ["xtask", "tests/sim", "tests/bench/compare", "tests/bench/load", "tests/model"].map(|path| root.join(path));
+    let others = ["xtask", "tests/sim", "tests/bench/compare", "tests/bench/load", "tests/protocol/model"]
+        .map(|path| root.join(path));
     for package in crate_folders().into_iter().chain(others) {
         let source = package.join("src");
         assert!(!imports(&source).is_empty(), "{} has modules", package.display());

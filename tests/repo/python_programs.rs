@@ -9,7 +9,7 @@ use raftd_tests::programs::output_of;
 /// The arguments find their settings in `pyproject.toml`.
 fn check(program: &str, arguments: &[&str]) {
     if has_or_skips(program) {
-        let folder = workspace_root().join("tests/redis/programs");
+        let folder = workspace_root().join("tests/clients/redis/programs");
         let programs = [".", "../../deploy", "../../../docs/book"];
         assert_eq!(output_of(Command::new(program).current_dir(folder).args(arguments).args(programs)), "");
     }

@@ -252,7 +252,7 @@ fn the_examples_in_every_readme_are_compiled() {
 /// Nobody calls `raftd-tools` but the program, so an example would only be made up.
 #[test]
 fn the_documentation_of_every_crate_for_users_starts_with_an_example() {
-    for folder in libraries().filter(|folder| !folder.ends_with("raftd-tools")) {
+    for folder in libraries().filter(|folder| !folder.ends_with("server/tools")) {
         let library = std::fs::read_to_string(folder.join("src/lib.rs")).unwrap();
         let front_page = library.lines().take_while(|line| line.starts_with("//!"));
         assert!(front_page.take(12).any(|line| line.starts_with("//! ```")), "{} has no example", folder.display());

@@ -3,13 +3,13 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { course } from '../../crates/raft-view/page/course/lessons.js';
-import { drawRoles } from '../../crates/raft-view/page/course/roles.js';
-import { drawLogs } from '../../crates/raft-view/page/draw/logs.js';
-import { ruleStories } from '../../crates/raft-view/page/playground/rules.js';
-import { coloured, folded } from '../../crates/raft-view/page/playground/rust.js';
-import { Stage } from '../../crates/raft-view/page/stories/stage.js';
-import { codeOf } from '../../crates/raft-view/page/text/code.js';
+import { course } from '../../crates/server/view/page/course/lessons.js';
+import { drawRoles } from '../../crates/server/view/page/course/roles.js';
+import { drawLogs } from '../../crates/server/view/page/draw/logs.js';
+import { ruleStories } from '../../crates/server/view/page/playground/rules.js';
+import { coloured, folded } from '../../crates/server/view/page/playground/rust.js';
+import { Stage } from '../../crates/server/view/page/stories/stage.js';
+import { codeOf } from '../../crates/server/view/page/text/code.js';
 import { wordsOf } from './support/claims.js';
 import { examineCaption, LESSON_CLAIMS } from './support/lesson-claims.js';
 import { clusterOf, excerpts, mutants } from './support/playground.js';
@@ -246,7 +246,7 @@ test('the fate of a write is told, however its client has failed', async () => {
 });
 
 test('the page asks for each excerpt, and each message of raft-core has one', async () => {
-  const page = new URL('../../crates/raft-view/page/', import.meta.url);
+  const page = new URL('../../crates/server/view/page/', import.meta.url);
   const scripts = readdirSync(page, { recursive: true }).filter((name) => name.endsWith('.js'));
   const sources = scripts.map((name) => readFileSync(new URL(name, page), 'utf8')).join('');
   assert.deepEqual(

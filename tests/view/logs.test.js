@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { drawLogs } from '../../crates/raft-view/page/draw/logs.js';
-import { tagText } from '../../crates/raft-view/page/text/commands.js';
+import { drawLogs } from '../../crates/server/view/page/draw/logs.js';
+import { tagText } from '../../crates/server/view/page/text/commands.js';
 import { append, applied, ELECTION, entry, historyOf, plain, receive, run, send, state } from './support/events.js';
 
 /** Returns the labels of the cells of a server. */

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { lossOf } from '../../crates/raft-view/page/model/messages.js';
+import { lossOf } from '../../crates/server/view/page/model/messages.js';
 import { delivered, fault, heartbeats, historyOf, receive, send } from './support/events.js';
 
 const PRE_VOTE = { kind: 'PreVote', term: 1, last: { index: 1, term: 1 } };

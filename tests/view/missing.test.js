@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { defaultServer } from '../../crates/raft-view/page/live/offers.js';
-import { Recording } from '../../crates/raft-view/page/model/recording.js';
-import { lookOf } from '../../crates/raft-view/page/model/world.js';
-import { explain } from '../../crates/raft-view/page/text/explanations.js';
-import { summary } from '../../crates/raft-view/page/text/summary.js';
+import { defaultServer } from '../../crates/server/view/page/live/offers.js';
+import { Recording } from '../../crates/server/view/page/model/recording.js';
+import { lookOf } from '../../crates/server/view/page/model/world.js';
+import { explain } from '../../crates/server/view/page/text/explanations.js';
+import { summary } from '../../crates/server/view/page/text/summary.js';
 import {
   append,
   ELECTION,

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { post } from '../../crates/raft-view/page/live/nodes.js';
-import { callAt } from '../../crates/raft-view/page/model/following.js';
-import { explain } from '../../crates/raft-view/page/text/explanations.js';
+import { post } from '../../crates/server/view/page/live/nodes.js';
+import { callAt } from '../../crates/server/view/page/model/following.js';
+import { explain } from '../../crates/server/view/page/text/explanations.js';
 import { applied, entry, fault, gap, historyOf, plain, playgroundOf, receive, send, state } from './support/events.js';
 
 const request = (t, id, key = 'x') => {

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Film } from '../../crates/raft-view/page/model/film.js';
-import { motionAt } from '../../crates/raft-view/page/model/motion.js';
-import { Player } from '../../crates/raft-view/page/model/player.js';
-import { Recording } from '../../crates/raft-view/page/model/recording.js';
+import { Film } from '../../crates/server/view/page/model/film.js';
+import { motionAt } from '../../crates/server/view/page/model/motion.js';
+import { Player } from '../../crates/server/view/page/model/player.js';
+import { Recording } from '../../crates/server/view/page/model/recording.js';
 import { delivered, ELECTION, fault, MEMBERS, START, send, state } from './support/events.js';
 
 const recording = Recording.of([...START, ...ELECTION]);

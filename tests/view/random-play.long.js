@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Recording } from '../../crates/raft-view/page/model/recording.js';
-import { audit } from '../../crates/raft-view/page/playground/challenges.js';
-import { explain } from '../../crates/raft-view/page/text/explanations.js';
-import { summary } from '../../crates/raft-view/page/text/summary.js';
+import { Recording } from '../../crates/server/view/page/model/recording.js';
+import { audit } from '../../crates/server/view/page/playground/challenges.js';
+import { explain } from '../../crates/server/view/page/text/explanations.js';
+import { summary } from '../../crates/server/view/page/text/summary.js';
 import { CLAIMS, examine, Facts, lastOf } from './support/claims.js';
 import { clusterOf, mutants, Student } from './support/playground.js';
 

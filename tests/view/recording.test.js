@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Recording } from '../../crates/raft-view/page/model/recording.js';
+import { Recording } from '../../crates/server/view/page/model/recording.js';
 import { ELECTION, fault, heartbeats, plain, START } from './support/events.js';
 
 const transits = ({ history }) => [...new Set(history.messages.map(({ t, received }) => received - t))];

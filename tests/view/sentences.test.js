@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Recording } from '../../crates/raft-view/page/model/recording.js';
-import { purposeOf, shorthand, tagText } from '../../crates/raft-view/page/text/commands.js';
-import { explain } from '../../crates/raft-view/page/text/explanations.js';
-import { html } from '../../crates/raft-view/page/text/markup.js';
-import { summary } from '../../crates/raft-view/page/text/summary.js';
+import { Recording } from '../../crates/server/view/page/model/recording.js';
+import { purposeOf, shorthand, tagText } from '../../crates/server/view/page/text/commands.js';
+import { explain } from '../../crates/server/view/page/text/explanations.js';
+import { html } from '../../crates/server/view/page/text/markup.js';
+import { summary } from '../../crates/server/view/page/text/summary.js';
 import { append, applied, ELECTION, entry, fault, historyOf, plain, role, run, START, send } from './support/events.js';
 
 const told = (...events) => historyOf(...events).moments.map(plain);

@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Failure } from '../../crates/raft-view/page/live/nodes.js';
-import { Readings } from '../../crates/raft-view/page/live/readings.js';
-import { earlierValueOn, valueOn } from '../../crates/raft-view/page/model/following.js';
-import { Recording } from '../../crates/raft-view/page/model/recording.js';
-import { explainKey } from '../../crates/raft-view/page/text/explanations.js';
+import { Failure } from '../../crates/server/view/page/live/nodes.js';
+import { Readings } from '../../crates/server/view/page/live/readings.js';
+import { earlierValueOn, valueOn } from '../../crates/server/view/page/model/following.js';
+import { Recording } from '../../crates/server/view/page/model/recording.js';
+import { explainKey } from '../../crates/server/view/page/text/explanations.js';
 import { append, applied, entry, fault, gap, historyOf, plain, playgroundOf, run, state } from './support/events.js';
 
 const SET = entry(1, 'set', 'x', 'logged');

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { columnsOf } from '../../crates/raft-view/page/model/columns.js';
-import { firstConflict, lastIndex } from '../../crates/raft-view/page/model/log.js';
-import { lookOf } from '../../crates/raft-view/page/model/world.js';
+import { columnsOf } from '../../crates/server/view/page/model/columns.js';
+import { firstConflict, lastIndex } from '../../crates/server/view/page/model/log.js';
+import { lookOf } from '../../crates/server/view/page/model/world.js';
 import { append, ELECTION, fault, historyOf, run, state } from './support/events.js';
 
 const looks = (world) => world.shown().map(lookOf);

@@ -10,19 +10,19 @@ use raftd_local::cargo::{build, cargo, optimised_build, target_directory, worksp
 use raftd_local::tools::succeed;
 use serde_json::Value;
 
-const COUNTS: &str = "tests/costs/counts.txt";
+const COUNTS: &str = "tests/bench/costs/counts.txt";
 const HEADING: &str =
     "# Instructions per request, on all replicas together. `cargo xtask costs --update` writes this file.";
 
 /// That of the library in `Cargo.toml`.
 const RUNNER_VERSION: &str = "0.20.2";
-/// As many as each path in `tests/costs` serves.
+/// As many as each path in `tests/bench/costs` serves.
 const REQUESTS: u64 = 1_024;
 const MAX_RISE_PERCENT: u64 = 2;
 
 #[derive(clap::Args)]
 pub(crate) struct Arguments {
-    /// Write the counts to tests/costs/counts.txt
+    /// Write the counts to tests/bench/costs/counts.txt
     #[arg(long)]
     update: bool,
 }

@@ -36,7 +36,7 @@ enum Task {
     Cluster(cluster::Arguments),
     /// Run a tier of the gate: quick, full or long
     Ci(ci::Arguments),
-    /// Count the instructions of the servers' main paths, and compare them with tests/costs/counts.txt; needs valgrind
+    /// Count the instructions of the servers' main paths, and compare them with tests/bench/costs/counts.txt; needs valgrind
     Costs(costs::Arguments),
     /// Simulate whole clusters under faults; `--mutants` checks that it finds known bugs
     Sim(sim::Arguments),

@@ -1,13 +1,13 @@
-//! The examples in the README of `raftd` (`tests/examples`) work, and stay short.
+//! The examples in the README of `raftd` (`tests/e2e/examples`) work, and stay short.
 
 use raftd_local::Ports;
 use raftd_local::cargo::workspace_root;
 use raftd_tests::programs::folder;
 
-#[path = "../../examples/one_node.rs"]
+#[path = "../examples/one_node.rs"]
 #[expect(dead_code, unreachable_pub, reason = "a program of its own, whose `main` uses fixed ports")]
 mod one_node;
-#[path = "../../examples/three_nodes.rs"]
+#[path = "../examples/three_nodes.rs"]
 #[expect(dead_code, unreachable_pub, reason = "a program of its own, whose `main` uses fixed ports")]
 mod three_nodes;
 
@@ -32,7 +32,7 @@ async fn three_embedded_nodes_survive_the_loss_of_their_leader() {
 fn the_readme_shows_the_examples_and_they_are_short() {
     let readme = std::fs::read_to_string(workspace_root().join("crates/raftd/README.md")).unwrap();
     for (name, most) in [("one_node", 10), ("three_nodes", 25)] {
-        let path = workspace_root().join(format!("tests/examples/{name}.rs"));
+        let path = workspace_root().join(format!("tests/e2e/examples/{name}.rs"));
         let source = std::fs::read_to_string(path).unwrap();
         let (_, program) = source.split_once("\n\n").expect("a header, an empty line, the program");
         assert!(readme.contains(program), "the README does not show {name}.rs");

@@ -1,4 +1,4 @@
-//! `import redis`, with another raftd as the source. `tests/redis/import.sh` imports from a real Redis.
+//! `import redis`, with another raftd as the source. `tests/clients/redis/import.sh` imports from a real Redis.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;

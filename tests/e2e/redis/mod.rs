@@ -1,4 +1,4 @@
-//! Redis clients of real clusters. What each command replies is tested against a real Redis, in `tests/redis`.
+//! Redis clients of real clusters. What each command replies is tested against a real Redis, in `tests/clients/redis`.
 
 mod access;
 mod accounts;

@@ -1,4 +1,4 @@
-//! The sentinel of each node, and `SENTINEL` on the ports for data. `tests/redis/sentinel.sh` runs real libraries against them.
+//! The sentinel of each node, and `SENTINEL` on the ports for data. `tests/clients/redis/sentinel.sh` runs real libraries against them.
 
 use raftd_tests::patience::until;
 use raftd_tests::{Cluster, Redis};

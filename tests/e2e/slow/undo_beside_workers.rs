@@ -28,7 +28,7 @@ fn python(cluster: &Cluster, arguments: &str) -> Process {
     let in_environment = r#"exec "$(dirname "$(realpath "$(command -v dramatiq)")")/python3" -B -m undo_jobs "$@""#;
     let mut command = Command::new("sh");
     command.args(["-c", in_environment, "sh"]).args(arguments.split(' ')).current_dir(cluster.folder());
-    command.env("PYTHONPATH", workspace_root().join("tests/redis/programs"));
+    command.env("PYTHONPATH", workspace_root().join("tests/clients/redis/programs"));
     Process::start(command.env("REDIS_URL", format!("redis://{}", cluster.address(1)))).unwrap()
 }
 

@@ -1,6 +1,6 @@
 // Events for the tests of the model. Times are in microseconds.
 
-import { Recording } from '../../../crates/raft-view/page/model/recording.js';
+import { Recording } from '../../../crates/server/view/page/model/recording.js';
 
 export const MEMBERS = { voters: [1, 2, 3], learners: [] };
 

@@ -2,8 +2,8 @@
 //
 // A report of an event needs that event between the start of the film and the frame. A state must hold in the frame.
 
-import { callAt, valueOn } from '../../../crates/raft-view/page/model/following.js';
-import { motionAt } from '../../../crates/raft-view/page/model/motion.js';
+import { callAt, valueOn } from '../../../crates/server/view/page/model/following.js';
+import { motionAt } from '../../../crates/server/view/page/model/motion.js';
 import { check, compile, Facts, lastOf, wordsOf, wrongLooks } from './claims.js';
 
 /** The facts of one frame of a film. */

@@ -2,17 +2,17 @@
 
 import { readFileSync } from 'node:fs';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { carryOut } from '../../../crates/raft-view/page/live/choices.js';
-import { Cluster } from '../../../crates/raft-view/page/live/cluster.js';
-import { Failure } from '../../../crates/raft-view/page/live/nodes.js';
-import { menuOf } from '../../../crates/raft-view/page/live/offers.js';
-import { motionAt } from '../../../crates/raft-view/page/model/motion.js';
-import { Player } from '../../../crates/raft-view/page/model/player.js';
-import { Recording } from '../../../crates/raft-view/page/model/recording.js';
-import { Engine } from '../../../crates/raft-view/page/playground/engine.js';
-import { parseLink } from '../../../crates/raft-view/page/playground/link.js';
-import { Simulation } from '../../../crates/raft-view/page/playground/simulation.js';
-import { pickOf } from '../../../crates/raft-view/page/text/explanations.js';
+import { carryOut } from '../../../crates/server/view/page/live/choices.js';
+import { Cluster } from '../../../crates/server/view/page/live/cluster.js';
+import { Failure } from '../../../crates/server/view/page/live/nodes.js';
+import { menuOf } from '../../../crates/server/view/page/live/offers.js';
+import { motionAt } from '../../../crates/server/view/page/model/motion.js';
+import { Player } from '../../../crates/server/view/page/model/player.js';
+import { Recording } from '../../../crates/server/view/page/model/recording.js';
+import { Engine } from '../../../crates/server/view/page/playground/engine.js';
+import { parseLink } from '../../../crates/server/view/page/playground/link.js';
+import { Simulation } from '../../../crates/server/view/page/playground/simulation.js';
+import { pickOf } from '../../../crates/server/view/page/text/explanations.js';
 import { Reader } from './browser.js';
 
 export const COMMITTED = fileURLToPath(new URL('../../../docs/playground.html', import.meta.url));

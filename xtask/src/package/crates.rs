@@ -52,8 +52,10 @@ pub(super) fn package(verify: bool) -> Result<()> {
     remove_folder(&copy.join("crates/mini-raftd"))?;
     fs::copy(workspace_root().join("Cargo.lock"), copy.join("Cargo.lock")).context("cannot copy Cargo.lock")?;
     rewrite(&workspace_root().join("Cargo.toml"), &copy.join("Cargo.toml"), rename_dependencies)?;
+
+    let workspace = read(&copy.join("Cargo.toml"))?;
     for (name, registry_name) in NAMES {
-        let folder = copy.join("crates").join(name);
+        let folder = copy.join(folder_of(&workspace, name).with_context(|| format!("the workspace lacks {name}"))?);
         // These depend on other parts of the workspace.
         for left_out in ["benches", "examples", "tests"].map(|part| folder.join(part)) {
             remove_folder(&left_out)?;
@@ -69,17 +71,27 @@ pub(super) fn package(verify: bool) -> Result<()> {
     succeed(&mut packaging)
 }
 
+fn read(manifest: &Path) -> Result<Table> {
+    let text = fs::read_to_string(manifest).with_context(|| format!("cannot read {}", manifest.display()))?;
+    text.parse().with_context(|| format!("{} is not TOML", manifest.display()))
+}
+
+fn folder_of<'a>(workspace: &'a Table, name: &str) -> Option<&'a str> {
+    workspace.get("workspace")?.get("dependencies")?.get(name)?.get("path")?.as_str()
+}
+
 fn rewrite(from: &Path, to: &Path, change: impl FnOnce(&mut Table) -> Option<()>) -> Result<()> {
-    let text = fs::read_to_string(from).with_context(|| format!("cannot read {}", from.display()))?;
-    let mut manifest: Table = text.parse().with_context(|| format!("{} is not TOML", from.display()))?;
+    let mut manifest = read(from)?;
     change(&mut manifest).ok_or_else(|| anyhow!("{} does not have the expected structure", from.display()))?;
     fs::write(to, manifest.to_string()).with_context(|| format!("cannot write {}", to.display()))
 }
 
 /// Reduces the workspace to the packages, which depend on each other by their names in a registry.
 fn rename_dependencies(manifest: &mut Table) -> Option<()> {
+    let folders = NAMES.iter().map(|(name, _)| folder_of(manifest, name).map(Value::from)).collect::<Option<_>>()?;
+
     let workspace = manifest.get_mut("workspace")?.as_table_mut()?;
-    workspace.insert("members".to_owned(), Value::Array(vec!["crates/*".into()]));
+    workspace.insert("members".to_owned(), Value::Array(folders));
     workspace.retain(|key, _| !["default-members", "exclude"].contains(&key));
     workspace.get_mut("package")?.as_table_mut()?.remove("publish");
     let dependencies = workspace.get_mut("dependencies")?.as_table_mut()?;

@@ -65,7 +65,7 @@ const fn method(part: Part) -> &'static str {
             "This is how much a new server has grown after a million elements and a rest, in one round. Valkey is one node."
         }
         Part::Lua => {
-            "The scripts of `tests/redis/programs/script_costs.lua` run on raftd's leader, and on one Valkey with `appendfsync always`.\n\
+            "The scripts of `tests/clients/redis/programs/script_costs.lua` run on raftd's leader, and on one Valkey with `appendfsync always`.\n\
              Each gives a ratio of the CPU times of these two processes."
         }
         Part::Failover => {

@@ -10,7 +10,7 @@ use raftd_local::cargo::workspace_root;
 use crate::part::Part;
 use crate::system::System;
 
-/// The versions that `tests/redis/bullmq.sh` tests.
+/// The versions that `tests/clients/redis/bullmq.sh` tests.
 const BULLMQ: [&str; 2] = ["bullmq@6.9.0", "ioredis@6.2.0"];
 
 /// A program on the `PATH`.
@@ -81,7 +81,7 @@ pub(crate) fn install_bullmq(folder: &Path) -> Result<()> {
 
 /// One of our programs for Redis clients.
 pub(crate) fn redis_program(name: &str) -> PathBuf {
-    workspace_root().join("tests/redis/programs").join(name)
+    workspace_root().join("tests/clients/redis/programs").join(name)
 }
 
 /// Runs a program, which must succeed, and returns what it has printed.

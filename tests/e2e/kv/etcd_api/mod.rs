@@ -1,4 +1,4 @@
-//! The etcd API of real servers. `tests/etcd` has real programs as its clients, and `tests/e2e/slow` compares it with etcd.
+//! The etcd API of real servers. `tests/clients/etcd` has real programs as its clients, and `tests/e2e/slow` compares it with etcd.
 
 mod keys;
 mod locks;
