@@ -26,9 +26,13 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("raft-net", &["raft-core"]),
     ("mini-raftd", &["kv-store", "raft-core", "raft-net"]),
     ("raft-view", &[]),
-    ("raft-node", &["raft-core", "raft-storage", "raft-net", "raft-view"]),
+    ("raft-replica", &["raft-core", "raft-storage", "raft-net", "raft-view"]),
+    ("raft-node", &["raft-core", "raft-replica", "raft-storage", "raft-net", "raft-view"]),
     ("raft-tls", &["raft-net"]),
-    ("kv-service", &["kv-store", "raft-core", "raft-net", "raft-node", "raft-storage", "raft-view", "redis-state"]),
+    (
+        "kv-service",
+        &["kv-store", "raft-core", "raft-net", "raft-node", "raft-replica", "raft-storage", "raft-view", "redis-state"],
+    ),
     ("kv-client", &["kv-store", "raft-net", "raft-tls", "raft-view"]),
     ("etcd-api", &[]),
     ("etcd-gateway", &["etcd-api", "kv-client", "kv-store", "raft-net"]),
@@ -49,6 +53,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "kv-store",
             "raft-core",
             "raft-node",
+            "raft-replica",
             "raft-storage",
             "raftd-syntax",
             "redis-state",
@@ -58,6 +63,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
         "raftd",
         &[
             "raft-node",
+            "raft-replica",
             "kv-store",
             "kv-service",
             "kv-client",
@@ -94,7 +100,10 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("raftd-hosts", &["raftd-local"]),
     ("raftd-bench", &["raftd-hosts", "raftd-local"]),
     ("raftd-manuals", &["raftd", "raftctl"]),
-    ("raftd-playground", &["kv-service", "kv-store", "raft-core", "raft-net", "raft-node", "raft-view"]),
+    (
+        "raftd-playground",
+        &["kv-service", "kv-store", "raft-core", "raft-net", "raft-node", "raft-replica", "raft-view"],
+    ),
     ("xtask", &["raft-core", "raftd-local"]),
 ];
 
@@ -181,6 +190,17 @@ fn deterministic_crates_ban_clocks_and_random_order() {
 }
 
 #[test]
+fn the_replica_bans_sockets_threads_files_and_clocks() {
+    let text = std::fs::read_to_string(workspace_root().join("crates/server/replica/clippy.toml")).unwrap();
+
+    for banned in
+        ["std::net::TcpStream", "raft_net::Dialer", "std::thread::spawn", "std::fs::File", "std::time::Instant::now"]
+    {
+        assert!(text.contains(&format!("path = \"{banned}\"")), "the replica does not ban {banned}");
+    }
+}
+
+#[test]
 fn nothing_is_left_undone_and_no_test_waits_for_a_fixed_time() {
     for folder in ["crates", "tests", "xtask"] {
         for source in sources(&workspace_root().join(folder)) {
@@ -249,10 +269,10 @@ fn the_examples_in_every_readme_are_compiled() {
     }
 }
 
-/// Nobody calls `raftd-tools` but the program, so an example would only be made up.
+/// The internal crates are one folder deeper.
 #[test]
 fn the_documentation_of_every_crate_for_users_starts_with_an_example() {
-    for folder in libraries().filter(|folder| !folder.ends_with("server/tools")) {
+    for folder in libraries().filter(|folder| folder.parent().is_some_and(|parent| parent.ends_with("crates"))) {
         let library = std::fs::read_to_string(folder.join("src/lib.rs")).unwrap();
         let front_page = library.lines().take_while(|line| line.starts_with("//!"));
         assert!(front_page.take(12).any(|line| line.starts_with("//! ```")), "{} has no example", folder.display());

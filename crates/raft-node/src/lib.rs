@@ -68,18 +68,9 @@
 #![cfg_attr(not(unix), allow(dead_code, unused_imports, reason = "the Unix parts use them"))]
 
 mod api;
-mod config;
-mod disk;
-#[doc(hidden)]
-pub mod driver;
-mod error;
 mod io;
 mod machine;
-mod messages;
-mod observe;
-mod replica;
 mod root_names;
-mod server;
 pub mod testing;
 
 /// Runs the example of the README as a test.
@@ -90,15 +81,15 @@ struct Readme;
 pub use api::handle::Handle;
 #[cfg(unix)]
 pub use api::node::Node;
-pub use config::NodeConfig;
-pub use machine::StateMachine;
-pub use machine::committed::Committed;
 pub use machine::durable::Durable;
-pub use machine::durable::machine::DurableMachine;
 pub use machine::small::{Small, SmallMachine};
 pub use machine::typed::{App, CallError, Typed};
-pub use messages::answer::Failure;
-pub use observe::metrics;
+pub use raft_replica::config::NodeConfig;
+pub use raft_replica::machine::StateMachine;
+pub use raft_replica::machine::committed::Committed;
+pub use raft_replica::machine::durable::machine::DurableMachine;
+pub use raft_replica::messages::answer::Failure;
+pub use raft_replica::observe::metrics;
 #[doc(hidden)]
 pub use root_names::*;
 
@@ -110,32 +101,34 @@ pub mod backup {
 
 /// The members and the leader of a cluster, and what a node reports about them.
 pub mod cluster {
-    pub use crate::messages::answer::{Leadership, Members};
-    pub use crate::observe::counters::Counters;
-    pub use crate::observe::event::{CatchUp, NodeEvent};
-    pub use crate::observe::trouble::Trouble;
-    pub use crate::replica::{LeaderChange, LevelBlocked, LevelBlockedReason, MemberRequest, MemberStatus, Status};
     pub use raft_core::{ChangeRefusal, Effect, MemberRole, NodeId, RoleName, Term};
+    pub use raft_replica::messages::answer::{Leadership, Members};
+    pub use raft_replica::observe::counters::Counters;
+    pub use raft_replica::observe::event::{CatchUp, NodeEvent};
+    pub use raft_replica::observe::trouble::Trouble;
+    pub use raft_replica::replica::{
+        LeaderChange, LevelBlocked, LevelBlockedReason, MemberRequest, MemberStatus, Status,
+    };
 }
 
 /// Why a node does not start, or has stopped.
 pub mod errors {
-    pub use crate::error::{NodeError, RestoreFailure, StartError};
+    pub use raft_replica::error::{NodeError, RestoreFailure, StartError};
 }
 
 /// What the traits of state machines and their commands refer to.
 pub mod machines {
     pub use crate::api::call::RequestId;
-    pub use crate::machine::RestoreError;
-    pub use crate::machine::durable::machine::{MachineError, Mark};
-    pub use crate::machine::feature_levels::FeatureLevels;
-    pub use crate::messages::answer::MAX_COMMAND_BYTES;
+    pub use crate::machine::typed::format::{EncodedReply, typed_command_words};
     pub use raft_core::{ClusterTime, LogIndex, LogPosition};
+    pub use raft_replica::machine::RestoreError;
+    pub use raft_replica::machine::durable::machine::{MachineError, Mark};
+    pub use raft_replica::machine::feature_levels::FeatureLevels;
+    pub use raft_replica::messages::answer::MAX_COMMAND_BYTES;
 }
 
 /// A node's sockets: TLS, limits, and other protocols on its port.
 pub mod network {
-    pub use crate::config::Limits;
     pub use crate::io::net::client_handle::{ClientSlot, ClientSlots};
     #[cfg(unix)]
     pub use crate::io::net::deadline::Deadline;
@@ -143,15 +136,16 @@ pub mod network {
     pub use crate::io::net::listeners::Listeners;
     #[cfg(unix)]
     pub use crate::io::net::network::{Gate, Incoming, Network, Routed, Router};
-    pub use crate::server::handshake_rules::Serves;
+    pub use raft_replica::config::Limits;
+    pub use raft_replica::server::handshake_rules::Serves;
 }
 
 /// Serves clients on the node's own port, with a protocol of your own.
 pub mod service {
-    pub use crate::messages::answer::{Answer, CopyCursor, StateCopy};
-    pub use crate::messages::replies::{ConnectionId, Replies};
-    pub use crate::replica::{IMMEDIATELY, LogRead, LogReadDone, Replica};
-    pub use crate::server::access::Access;
-    pub use crate::server::caller::Caller;
-    pub use crate::server::service::{NoClients, Service};
+    pub use raft_replica::messages::answer::{Answer, CopyCursor, StateCopy};
+    pub use raft_replica::messages::replies::{ConnectionId, Replies};
+    pub use raft_replica::replica::{IMMEDIATELY, LogRead, LogReadDone, Replica};
+    pub use raft_replica::server::access::Access;
+    pub use raft_replica::server::caller::Caller;
+    pub use raft_replica::server::service::{NoClients, Service};
 }

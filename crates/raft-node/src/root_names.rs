@@ -24,21 +24,3 @@ pub use crate::service::{
     Access, Answer, Caller, ConnectionId, CopyCursor, IMMEDIATELY, LogRead, LogReadDone, NoClients, Replica, Replies,
     Service, StateCopy,
 };
-
-// For drivers that supply their own I/O, and for tools that read a stopped node's files.
-#[doc(hidden)]
-pub use crate::{
-    disk::jobs::{DiskCompletion, DiskJob, SnapshotDone, SnapshotJob},
-    disk::queue::DiskQueue,
-    disk::snapshot_worker::{SnapshotWorker, restore_machine},
-    machine::durable::machine::SharedMachine,
-    machine::typed::EncodedReply,
-    machine::{Need, check_covered},
-    messages::peer::{FormationRecord, FormationState, ForwardRefusal, PeerMessage, StateReport},
-    messages::peer_frames::PeerMessageError,
-    replica::{CLAIM_WAIT, Claim, EntryId, Inquiry, LeadershipHold, LogCopy, PeerIdentity, ReplicaConfig, claim_wait},
-    server::Server,
-    server::handshake_rules::HandshakeView,
-    server::start::{Randomness, RecoveredServer},
-    server::waiter::Waiter,
-};

@@ -1,7 +1,8 @@
 //! What other servers send: messages of the protocol and between nodes, to one of three servers.
 
 use raft_net::{Frame, FrameKind};
-use raft_node::{ConnectionId, PeerMessage};
+use raft_node::ConnectionId;
+use raft_replica::messages::peer::PeerMessage;
 
 use crate::server::{LoneServer, identity};
 use crate::wire;

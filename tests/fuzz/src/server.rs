@@ -7,10 +7,14 @@ use std::time::Duration;
 use kv_service::{ClientService, KvMachine, ServiceLimits};
 use raft_core::{ClusterId, Configuration, DiskId, Incarnation, Instant, Member, NodeId};
 use raft_net::{Frame, LinkKind};
-use raft_node::driver::{ClientEvent, Event, PeerEvent, Work};
 use raft_node::testing::Host;
 use raft_node::testing::rig::{Program, ReplicaOf, Rig, ServerOf};
-use raft_node::{ConnectionId, NodeConfig, NodeError, PeerIdentity, PeerMessage};
+use raft_node::{ConnectionId, NodeConfig, NodeError};
+use raft_replica::messages::peer::PeerMessage;
+use raft_replica::replica::PeerEvent;
+use raft_replica::replica::PeerIdentity;
+use raft_replica::replica::work::Work;
+use raft_replica::server::event::{ClientEvent, Event};
 use raft_storage::{Formation, MemDisk, Options, Storage};
 
 use crate::numbers::ids;

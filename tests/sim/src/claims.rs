@@ -7,8 +7,9 @@ use std::collections::BTreeMap;
 
 use kv_service::KvMachine;
 use raft_core::Instant;
-use raft_node::driver::Request;
-use raft_node::{Failure, Waiter};
+use raft_node::Failure;
+use raft_replica::replica::Request;
+use raft_replica::server::waiter::Waiter;
 use tokio::sync::oneshot;
 
 use crate::checkers::{Violation, one_cluster};

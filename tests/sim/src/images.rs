@@ -8,10 +8,10 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use kv_store::{ClientId, Command, Envelope, KvStore, Principal, SessionHeader, Stamp};
 use raft_core::{Instant, Payload};
-use raft_node::Waiter;
 use raft_node::cluster::Trouble;
-use raft_node::driver::Request;
-use raft_node::testing::guards::{Circumstance, Guard};
+use raft_replica::guards::{Circumstance, Guard};
+use raft_replica::replica::Request;
+use raft_replica::server::waiter::Waiter;
 use raft_storage::{Disk, MemDisk};
 use tokio::sync::oneshot;
 

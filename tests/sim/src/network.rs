@@ -7,7 +7,8 @@
 use std::collections::VecDeque;
 
 use raft_net::{Frame, LinkKind};
-use raft_node::{PeerIdentity, PeerMessage};
+use raft_replica::messages::peer::PeerMessage;
+use raft_replica::replica::PeerIdentity;
 
 use crate::time::Time;
 

@@ -10,10 +10,14 @@ use kv_service::{ClientService, DerivedKey, KvMachine, PasswordJob, Waiting};
 use kv_store::{KvStore, Revision};
 use raft_core::{DiskId, Instant, NodeId};
 use raft_net::Frame;
-use raft_node::driver::{Event, Server, Settings};
-use raft_node::{
-    ConnectionId, DiskJob, DiskQueue, Failure, LogRead, NodeConfig, PeerIdentity, SnapshotJob, SnapshotWorker,
-};
+use raft_node::{ConnectionId, Failure, LogRead, NodeConfig};
+use raft_replica::disk::jobs::{DiskJob, SnapshotJob};
+use raft_replica::disk::queue::DiskQueue;
+use raft_replica::disk::snapshot_worker::SnapshotWorker;
+use raft_replica::replica::PeerIdentity;
+use raft_replica::replica::Settings;
+use raft_replica::server::Server;
+use raft_replica::server::event::Event;
 use raft_storage::{LogReader, MemDisk, Storage};
 use tokio::sync::oneshot;
 

@@ -9,7 +9,7 @@ mod load;
 mod settings;
 
 use kv_store::ops::OPS_LEVEL;
-use raft_node::driver::LogPlace;
+use raft_replica::disk::data_dir::LogPlace;
 
 pub(crate) use self::faults::{FaultKind, PlannedFault};
 use self::faults::{

@@ -7,7 +7,8 @@ use anyhow::{Context, Result};
 use kv_store::{ClientId, Command, Envelope, Principal, Reply, SessionHeader, Stamp};
 use raft_core::{Instant, NodeId};
 use raft_node::testing::rig::address_of;
-use raft_node::{Answer, MemberRequest, driver};
+use raft_node::{Answer, MemberRequest};
+use raft_replica::replica;
 use serde::Serialize;
 
 use crate::action::Request;
@@ -58,16 +59,16 @@ impl Clients {
                 let command = Command::Set { key: key.into(), value: value.into(), if_absent: false };
                 let session = session(self.latest, Stamp(servers.replica(receiver).cluster_time().0));
                 let envelope = Envelope { session, principal: Principal::nobody(), command };
-                driver::Request::Propose(envelope.encode())
+                replica::Request::Propose(envelope.encode())
             }
-            Request::Get { .. } => driver::Request::Read,
-            Request::Snapshot => driver::Request::CopyState { covers: None },
-            Request::Transfer => driver::Request::Transfer { to: Some(subject) },
+            Request::Get { .. } => replica::Request::Read,
+            Request::Snapshot => replica::Request::CopyState { covers: None },
+            Request::Transfer => replica::Request::Transfer { to: Some(subject) },
             Request::Join => {
                 let change = MemberRequest::Add { id: subject, address: address_of(subject), becomes_voter: true };
-                driver::Request::ChangeMembership(change)
+                replica::Request::ChangeMembership(change)
             }
-            Request::Remove => driver::Request::ChangeMembership(MemberRequest::Remove { id: subject }),
+            Request::Remove => replica::Request::ChangeMembership(MemberRequest::Remove { id: subject }),
         };
 
         servers.request(receiver, self.latest, wanted, servers.clock(receiver).after(TIMEOUT));

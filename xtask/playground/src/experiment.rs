@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use raft_core::{Instant, NodeId, Raft};
-use raft_node::driver::LogPlace;
+use raft_replica::disk::data_dir::LogPlace;
 use raft_view::{Fault, Gap, Kind};
 
 use crate::action::{Action, MAX_SERVERS, Request, Setup};

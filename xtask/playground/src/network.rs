@@ -8,9 +8,9 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use raft_core::{Body, Instant, NodeId};
 use raft_net::LinkKind;
-use raft_node::PeerMessage;
-use raft_node::driver::PeerEvent;
 use raft_node::testing::rig::Link;
+use raft_replica::messages::peer::PeerMessage;
+use raft_replica::replica::PeerEvent;
 use raft_view::{Fault, Kind};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 

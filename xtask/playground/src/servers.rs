@@ -3,9 +3,10 @@
 use anyhow::{Result, ensure};
 use kv_service::KvMachine;
 use raft_core::{Instant, NodeId};
-use raft_node::driver::{Settings, Work};
 use raft_node::testing::Host;
 use raft_node::testing::rig::{Probe, Program, Recording, Rig, ServerOf};
+use raft_replica::replica::Settings;
+use raft_replica::replica::work::Work;
 
 pub(crate) type Servers = Rig<Recorded>;
 

@@ -13,12 +13,13 @@ use raftd_local::tools::{remove_folder, succeed};
 use toml::{Table, Value};
 
 /// The crates, and their names in a registry.
-const NAMES: [(&str, &str); 21] = [
+const NAMES: [(&str, &str); 22] = [
     ("raft-core", "raftd-core"),
     ("raft-storage", "raftd-storage"),
     ("raft-net", "raftd-net"),
     ("raft-tls", "raftd-tls"),
     ("raft-view", "raftd-view"),
+    ("raft-replica", "raftd-replica"),
     ("raft-node", "raftd-node"),
     ("kv-store", "raftd-store"),
     ("kv-service", "raftd-service"),

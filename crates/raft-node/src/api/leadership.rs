@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::Term;
+use raft_replica::machine::StateMachine;
+use raft_replica::messages::answer::{Failure, Leadership};
+use raft_replica::server::service::Service;
 use tokio::sync::watch;
 
 use crate::api::handle::{CONFIRMATION_PAUSE, Handle, deadline_after};
-use crate::machine::StateMachine;
-use crate::messages::answer::{Failure, Leadership};
-use crate::server::service::Service;
 
 impl<M: StateMachine, S: Service<M>> Handle<M, S> {
     /// Returns the leader that this node knows, and its changes. The value is `None` during an election, and once the node has

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::panic::AssertUnwindSafe;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use crate::machine::typed::format::{Request, SessionId};
+use raft_replica::machine::envelope::{Request, SessionId};
 
 /// The node's session, if it has one.
 #[derive(Debug, Default)]

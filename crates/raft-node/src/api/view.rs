@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
+use raft_replica::machine::durable::machine::{DurableMachine, MachineError};
+use raft_replica::messages::answer::Failure;
+use raft_replica::server::service::Service;
+
 use super::handle::{Handle, deadline_after};
-use crate::machine::durable::machine::{DurableMachine, MachineError};
 use crate::machine::durable::{Durable, view_of};
-use crate::messages::answer::Failure;
-use crate::server::service::Service;
 
 impl<D: DurableMachine, S: Service<Durable<D>>> Handle<Durable<D>, S> {
     /// Returns a linearizable view of the state: it reflects every command that any node acknowledged before this call. Reading

@@ -14,10 +14,10 @@ use std::time::Duration;
 
 use raft_core::{Effect, Instant, NodeId, Term};
 use raft_net::LinkKind;
+use raft_replica::observe::event::{CatchUp, NodeEvent};
 use tracing::{field, info, warn};
 
 use crate::io::monotonic_clock::MonotonicClock;
-use crate::observe::event::{CatchUp, NodeEvent};
 
 /// Operators filter the log by these names, so they do not follow the paths of the modules.
 pub(super) mod targets {
@@ -86,70 +86,12 @@ impl From<&NodeEvent> for Line {
             event
         {
             Subject::Leadership
-        } else if let NodeEvent::CatchingUp(CatchUp { id: peer, .. }) | NodeEvent::EntriesBlocked { peer } = event {
+        } else if let NodeEvent::CatchingUp(CatchUp { id: peer, .. }) | NodeEvent::EntriesBlocked { peer, .. } = event {
             Subject::Peer(*peer)
         } else {
             Subject::Node
         };
-        Self { subject, term, text: event.to_string(), is_warning: is_warning(event) }
-    }
-}
-
-const fn is_warning(event: &NodeEvent) -> bool {
-    match event {
-        NodeEvent::Protocol { effect, .. } => matches!(effect, Effect::Misbehaved { .. }),
-        NodeEvent::ListIgnored { .. }
-        | NodeEvent::NotAdmitted { .. }
-        | NodeEvent::Removed
-        | NodeEvent::Displaced { .. }
-        | NodeEvent::Contested { .. }
-        | NodeEvent::CannotForm { .. }
-        | NodeEvent::ForeignDisk { .. }
-        | NodeEvent::BelowFeatureLevel { .. }
-        | NodeEvent::HeldTooLate { .. }
-        | NodeEvent::Quarantined { .. }
-        | NodeEvent::StateLost { .. }
-        | NodeEvent::FieldDropped { .. }
-        | NodeEvent::VersionsDiffer { .. }
-        | NodeEvent::FieldsDiffer { .. }
-        | NodeEvent::StateChanges { .. }
-        | NodeEvent::LeaderLags { .. }
-        | NodeEvent::CannotServe(_)
-        | NodeEvent::Overloaded { .. }
-        | NodeEvent::Unsound { .. }
-        | NodeEvent::Diverged { .. }
-        | NodeEvent::StatesDiffer { .. }
-        | NodeEvent::DiskFull
-        | NodeEvent::EntriesBlocked { .. }
-        | NodeEvent::LogNotRead { .. }
-        | NodeEvent::EntryUnreadable { .. }
-        | NodeEvent::FileLost { .. }
-        | NodeEvent::FilesForbidden { .. }
-        | NodeEvent::DiskOutdated { .. }
-        | NodeEvent::PeerTooOld { .. }
-        | NodeEvent::Forked { .. }
-        | NodeEvent::ClusterCopied { .. }
-        | NodeEvent::FilesSetAside { .. }
-        | NodeEvent::DirectoryLost { .. }
-        | NodeEvent::DamageFound { .. }
-        | NodeEvent::DamageMended { .. }
-        | NodeEvent::SnapshotNotTaken { .. }
-        | NodeEvent::SnapshotNotReceived { .. }
-        | NodeEvent::SnapshotNotRead { .. } => true,
-        NodeEvent::WaitsForMembers { .. }
-        | NodeEvent::Formed { .. }
-        | NodeEvent::FilesIntact
-        | NodeEvent::AsksToJoin { .. }
-        | NodeEvent::Moved { .. }
-        | NodeEvent::PrefersLeader { .. }
-        | NodeEvent::SnapshotTaken { .. }
-        | NodeEvent::ServesAgain
-        | NodeEvent::OverloadOver { .. }
-        | NodeEvent::Healed { .. }
-        | NodeEvent::CatchingUp(_)
-        | NodeEvent::CaughtUp { .. }
-        | NodeEvent::ReceivingSnapshot { .. }
-        | NodeEvent::DiskHasSpace => false,
+        Self { subject, term, text: event.to_string(), is_warning: event.is_warning() }
     }
 }
 

@@ -6,16 +6,16 @@ use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use raft_core::{LogIndex, LogPosition, NodeId};
+use raft_replica::machine::StateMachine;
+use raft_replica::messages::answer::{Failure, Leadership};
+use raft_replica::observe::event::NodeEvent;
+use raft_replica::observe::metrics::Metrics;
+use raft_replica::replica::{Replica, Request};
+use raft_replica::server::service::Service;
+use raft_replica::server::waiter::Waiter;
 use tokio::sync::{mpsc, oneshot, watch};
 
 use super::monotonic_clock::MonotonicClock;
-use crate::machine::StateMachine;
-use crate::messages::answer::{Failure, Leadership};
-use crate::observe::event::NodeEvent;
-use crate::observe::metrics::Metrics;
-use crate::replica::{Replica, Request};
-use crate::server::service::Service;
-use crate::server::waiter::Waiter;
 
 /// A function that runs on the node's own thread.
 pub(crate) type ServiceFunction<M, S> =

@@ -2,9 +2,8 @@
 
 use bytes::{Bytes, BytesMut};
 use raft_core::{ClusterTime, LogIndex};
-
-use crate::machine::feature_levels::FeatureLevels;
-use crate::machine::{RestoreError, StateMachine};
+use raft_replica::machine::feature_levels::FeatureLevels;
+use raft_replica::machine::{RestoreError, StateMachine};
 
 /// A state machine whose whole state can be encoded quickly; see [`Small`].
 pub trait SmallMachine: Send + Sized + 'static {

@@ -7,10 +7,10 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::{DiskId, NodeId};
+use raft_replica::guards::{Circumstance, Guard};
+use raft_replica::messages::answer::Failure;
 
-use super::guards::{Circumstance, Guard};
 use super::violation::{Finding, ViolationKind};
-use crate::messages::answer::Failure;
 
 /// A test that has so much unanswered at once may overload a node. Each is half of the node's own limit.
 const MANY_COMMANDS: usize = 32 << 10;

@@ -6,17 +6,17 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::NodeId;
+use raft_replica::guards::Circumstance;
+use raft_replica::machine::StateMachine;
+use raft_replica::machine::panics::caught;
+use raft_replica::messages::answer::Failure;
+use raft_replica::server::event::Event;
 
 use super::cluster::{Cluster, TIMEOUT};
-use super::guards::Circumstance;
 use super::host::Host;
 use super::oracle::NewMachine;
 use super::rig::Step;
 use super::violation::{Violation, ViolationKind};
-use crate::machine::StateMachine;
-use crate::machine::panics::caught;
-use crate::messages::answer::Failure;
-use crate::server::event::Event;
 
 /// A run has so many periods, each with its own faults.
 const PERIODS: usize = 12;

@@ -5,19 +5,19 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::NodeId;
+use raft_replica::guards::Guard;
+use raft_replica::machine::StateMachine;
+use raft_replica::messages::answer::{Answer, Failure};
+use raft_replica::replica::Request;
 use raft_view::Fault;
 use rand_core::{Rng, SeedableRng};
 use rand_pcg::Pcg64Mcg;
 
-use super::guards::Guard;
 use super::host::Host;
 use super::observer::{Observer, Proposal, departure};
 use super::oracle::NewMachine;
 use super::rig::Rig;
 use super::violation::{Finding, Violation, ViolationKind};
-use crate::machine::StateMachine;
-use crate::messages::answer::{Answer, Failure};
-use crate::replica::Request;
 
 /// The timeout of a proposal.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(5);

@@ -40,8 +40,6 @@
 mod alarms;
 mod chaos;
 mod cluster;
-#[doc(hidden)]
-pub mod guards;
 mod host;
 mod observer;
 mod offline_machine;

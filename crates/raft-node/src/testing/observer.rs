@@ -5,22 +5,22 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::{Effect, Entry, Instant, LogIndex, LogPosition, NodeId};
+use raft_replica::error::NodeError;
+use raft_replica::guards::Guard;
+use raft_replica::machine::StateMachine;
+use raft_replica::messages::answer::Answer;
+use raft_replica::observe::event::NodeEvent;
+use raft_replica::replica::Settings;
+use raft_replica::replica::work::Work;
 
 use super::alarms::Alarms;
-use super::guards::Guard;
 use super::host::Host;
 use super::offline_machine::fingerprint_of_reply;
 use super::oracle::{NewMachine, Oracle, shown};
 use super::recording::Recording;
 use super::rig::{Probe, Program, ReplicaOf, ServerOf};
 use super::violation::{Finding, ViolationKind};
-use crate::error::NodeError;
-use crate::machine::StateMachine;
 use crate::machine::typed::format::without_writer;
-use crate::messages::answer::Answer;
-use crate::observe::event::NodeEvent;
-use crate::replica::Settings;
-use crate::replica::work::Work;
 
 pub(super) struct Observer<M> {
     new_machine: NewMachine<M>,
@@ -120,7 +120,7 @@ impl<M: StateMachine> Observer<M> {
         let Err(false_alarm) = self.alarms.judge(id, guard, event) else { return Ok(()) };
 
         // A test brings no faulty machine on purpose, so these two have found a fault of the user's.
-        if let NodeEvent::StateLost { found } = event {
+        if let NodeEvent::StateLost { found, .. } = event {
             return Err(ViolationKind::Durability.finding(format!(
                 "after a crash, the machine of {id} has the entries up to index {found}, where its log does not continue; it must \
                  keep its files on its host, and `sync` must make them survive"

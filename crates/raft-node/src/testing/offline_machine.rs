@@ -2,12 +2,11 @@
 
 use bytes::Bytes;
 use raft_core::{Entry, Payload};
+use raft_replica::machine::committed::Committed;
+use raft_replica::machine::durable::machine::{Export, MachineError, Mark, SharedMachine};
+use raft_replica::machine::durable::snapshot::{export_chunks, import_chunks};
+use raft_replica::machine::{Need, StateMachine, check_covered, replace_by_restored};
 use xxhash_rust::xxh3::{Xxh3, xxh3_128};
-
-use crate::machine::committed::Committed;
-use crate::machine::durable::machine::{Export, MachineError, Mark, SharedMachine};
-use crate::machine::durable::snapshot::{export_chunks, import_chunks};
-use crate::machine::{Need, StateMachine, check_covered, replace_by_restored};
 
 /// Small, so that a small state takes several chunks.
 const CHUNK_BYTES: usize = 100;
@@ -24,7 +23,7 @@ pub(super) struct Item {
 impl Item {
     pub(super) fn command(&self) -> Option<(Committed, Bytes)> {
         let Entry { position, stamp, payload: Payload::Command(command) } = &self.entry else { return None };
-        Some((Committed { index: position.index, stamp: *stamp, level: self.level }, command.clone()))
+        Some((Committed::new(position.index, *stamp, self.level), command.clone()))
     }
 }
 

@@ -7,12 +7,12 @@ use std::rc::Rc;
 
 use bytes::Bytes;
 use raft_core::{ClusterId, Entry, LogIndex, Payload};
+use raft_replica::machine::StateMachine;
+use raft_replica::machine::durable::machine::{MachineError, Mark};
 
 use super::host::Host;
 use super::offline_machine::{self, Fingerprint, Item};
 use super::violation::{Finding, ViolationKind};
-use crate::machine::StateMachine;
-use crate::machine::durable::machine::{MachineError, Mark};
 
 /// A snapshot is restored after so many entries.
 const SNAPSHOT_INTERVAL: u64 = 7;

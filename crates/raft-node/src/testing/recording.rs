@@ -5,11 +5,10 @@ use std::io::{self, Write};
 use std::path::PathBuf;
 
 use raft_core::{Instant, NodeId};
+use raft_replica::machine::StateMachine;
+use raft_replica::server::Server;
+use raft_replica::server::service::Service;
 use raft_view::{Cursor, Detail, Event, Fault, Kind, Request};
-
-use crate::machine::StateMachine;
-use crate::server::Server;
-use crate::server::service::Service;
 
 /// The events of all nodes, on one clock.
 #[derive(Debug, Default)]

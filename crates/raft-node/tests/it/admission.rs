@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use raft_core::NodeId;
-use raft_node::driver::{self, Class, ClientName};
 use raft_node::{Answer, Failure};
+use raft_replica::machine::label::Class;
+use raft_replica::replica;
+use raft_replica::replica::ClientName;
 
 use crate::cluster::{Cluster, Request, TIMEOUT, WithLists, applied_at};
 use crate::machine::labelled_command;
@@ -40,7 +42,7 @@ fn propose_for(cluster: &mut Cluster, client: u8, timeout: Duration, class: Clas
     let number = cluster.note_request(leader);
     let command = labelled_command(number, client, class, size_bytes);
 
-    cluster.queue(leader, number, driver::Request::ProposeFor { client: name_of(client), number, command }, timeout);
+    cluster.queue(leader, number, replica::Request::ProposeFor { client: name_of(client), number, command }, timeout);
     cluster.flush(leader);
     number
 }
@@ -130,7 +132,7 @@ fn a_client_has_one_share_however_many_sessions_it_uses() {
     let of_sessions = (10..40).map(|session| {
         let number = cluster.note_request(leader);
         let command = labelled_command(number, session, Class::Ordinary, 2_000);
-        cluster.queue(leader, number, driver::Request::ProposeFor { client: name_of(7), number, command }, TIMEOUT);
+        cluster.queue(leader, number, replica::Request::ProposeFor { client: name_of(7), number, command }, TIMEOUT);
         number
     });
     let of_sessions: Vec<_> = of_sessions.collect();

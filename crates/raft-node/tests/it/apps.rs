@@ -4,10 +4,11 @@ use std::assert_matches;
 use std::time::Duration;
 
 use raft_core::{Instant, NodeId};
-use raft_node::driver::{Request, Settings, Work};
 use raft_node::testing::Host;
 use raft_node::testing::rig::{Probe, Program, Rig, ServerOf, Step};
 use raft_node::{Answer, App, NodeError, Typed};
+use raft_replica::replica::work::Work;
+use raft_replica::replica::{Request, Settings};
 
 pub(crate) struct Apps<A> {
     new_app: Box<dyn Fn() -> A>,

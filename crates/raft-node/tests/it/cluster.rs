@@ -5,11 +5,17 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::{ClusterId, Configuration, DiskId, Instant, MemberRole, NodeId};
-use raft_node::driver::{self, Event, LogPlace, Settings, Work};
 use raft_node::testing::Host;
 pub(crate) use raft_node::testing::rig::{Link, Step, address_of};
 use raft_node::testing::rig::{Probe, Program, Rig, ServerOf};
-use raft_node::{Answer, FeatureLevels, MemberRequest, Members, PeerMessage, Waiter};
+use raft_node::{Answer, FeatureLevels, MemberRequest, Members};
+use raft_replica::disk::data_dir::LogPlace;
+use raft_replica::messages::peer::PeerMessage;
+use raft_replica::replica;
+use raft_replica::replica::Settings;
+use raft_replica::replica::work::Work;
+use raft_replica::server::event::Event;
+use raft_replica::server::waiter::Waiter;
 
 use crate::machine::{List, command, costly_command, length_in};
 
@@ -182,7 +188,7 @@ pub(crate) trait WithLists {
         lists.requests
     }
 
-    fn ask(&mut self, at: NodeId, request: driver::Request) -> Request {
+    fn ask(&mut self, at: NodeId, request: replica::Request) -> Request {
         let number = self.note_request(at);
         let deadline = self.rig().now.after(TIMEOUT);
         self.rig_mut().request(at, number, request, deadline);
@@ -190,7 +196,7 @@ pub(crate) trait WithLists {
     }
 
     /// Makes a request without flushing.
-    fn queue(&mut self, at: NodeId, number: Request, request: driver::Request, timeout: Duration) {
+    fn queue(&mut self, at: NodeId, number: Request, request: replica::Request, timeout: Duration) {
         let deadline = self.rig().now.after(timeout);
         self.rig_mut().give(at, Event::Request { waiter: Waiter::Service(number), request, deadline });
     }
@@ -198,7 +204,7 @@ pub(crate) trait WithLists {
     /// Proposes the command for a new request without flushing, so that several commands form one batch.
     fn propose_with(&mut self, at: NodeId, timeout: Duration, command: impl FnOnce(Request) -> Bytes) -> Request {
         let request = self.note_request(at);
-        self.queue(at, request, driver::Request::Propose(command(request)), timeout);
+        self.queue(at, request, replica::Request::Propose(command(request)), timeout);
         request
     }
 
@@ -228,24 +234,24 @@ pub(crate) trait WithLists {
 
     fn read(&mut self, at: NodeId) -> Request {
         let request = self.note_request(at);
-        self.queue(at, request, driver::Request::Read, TIMEOUT);
+        self.queue(at, request, replica::Request::Read, TIMEOUT);
         self.rig_mut().flush(at);
         request
     }
 
     /// Starts a local read that requires `revision`.
     fn read_local(&mut self, at: NodeId, revision: u64) -> Request {
-        self.ask(at, driver::Request::ReadLocal { revision })
+        self.ask(at, replica::Request::ReadLocal { revision })
     }
 
     /// Requests a leadership transfer.
     fn transfer(&mut self, at: NodeId, to: Option<NodeId>) -> Request {
-        self.ask(at, driver::Request::Transfer { to })
+        self.ask(at, replica::Request::Transfer { to })
     }
 
     /// Requests a change of the membership.
     fn change(&mut self, at: NodeId, wanted: MemberRequest) -> Request {
-        self.ask(at, driver::Request::ChangeMembership(wanted))
+        self.ask(at, replica::Request::ChangeMembership(wanted))
     }
 
     /// Adds a server at the leader, as a learner or as a voter.

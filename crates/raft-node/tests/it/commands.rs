@@ -3,8 +3,11 @@
 use std::time::Duration;
 
 use raft_core::{Body, Entry, LogPosition, Message, Payload};
-use raft_node::driver::{self, Event, PeerEvent};
-use raft_node::{Answer, Failure, ForwardRefusal, MAX_COMMAND_BYTES, PeerMessage};
+use raft_node::{Answer, Failure, MAX_COMMAND_BYTES};
+use raft_replica::messages::peer::{ForwardRefusal, PeerMessage};
+use raft_replica::replica;
+use raft_replica::replica::PeerEvent;
+use raft_replica::server::event::Event;
 
 use crate::cluster::{Cluster, Request, Step, TIMEOUT, WithLists, applied_at, followers, is_forward, link_with, n};
 use crate::machine::command;
@@ -283,7 +286,7 @@ fn reads_beyond_the_limit_are_rejected() {
     let leader = cluster.leader();
     cluster.isolate(leader);
     for request in 0..65_536 {
-        cluster.queue(leader, 1_000_000 + request, driver::Request::Read, TIMEOUT);
+        cluster.queue(leader, 1_000_000 + request, replica::Request::Read, TIMEOUT);
     }
 
     let refused = cluster.read(leader);

@@ -5,7 +5,7 @@ use std::time::Duration;
 use raft_core::NodeId;
 use raft_node::NodeEvent;
 use raft_node::cluster::Trouble;
-use raft_node::driver::PeerEvent;
+use raft_replica::replica::PeerEvent;
 use raft_storage::MemDisk;
 
 use crate::cluster::{Cluster, WithLists, followers};

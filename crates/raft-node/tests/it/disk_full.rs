@@ -4,8 +4,11 @@
 use std::time::Duration;
 
 use raft_core::{Entry, LogIndex, LogPosition, NodeId, Payload, Term, Write, WriteNumber};
-use raft_node::driver::{Completion, PeerEvent};
-use raft_node::{Answer, DiskCompletion, DiskJob, DiskQueue, Failure, PeerMessage, SnapshotDone};
+use raft_node::{Answer, Failure};
+use raft_replica::disk::jobs::{DiskCompletion, DiskJob, SnapshotDone};
+use raft_replica::disk::queue::DiskQueue;
+use raft_replica::messages::peer::PeerMessage;
+use raft_replica::replica::{Completion, PeerEvent};
 use raft_storage::{Disk as _, MIN_SEGMENT_BYTES, MemDisk, Options, Storage};
 
 use crate::cluster::{Cluster, TIMEOUT, WithLists, n};

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use raft_node::driver::Request;
 use raft_node::{Answer, App, Committed, FeatureLevels, Node, NodeEvent, Typed};
+use raft_replica::replica::Request;
 use serde::{Deserialize, Serialize};
 
 use crate::apps::AppCluster;

@@ -4,10 +4,13 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::{Instant, NodeId};
-use raft_node::driver::{self, Event, Work};
 use raft_node::testing::rig::{Probe, Program, Rig, ServerOf, Step};
 use raft_node::testing::{self, Cluster, File, Host};
-use raft_node::{Answer, Durable, NodeEvent, Waiter};
+use raft_node::{Answer, Durable, NodeEvent};
+use raft_replica::replica;
+use raft_replica::replica::work::Work;
+use raft_replica::server::event::Event;
+use raft_replica::server::waiter::Waiter;
 use redb::{BackendError, Database, StorageBackend};
 
 use crate::cluster::{TIMEOUT, n};
@@ -150,7 +153,7 @@ fn formed() -> (Rig<Ledgers>, NodeId, NodeId) {
 fn submit(rig: &mut Rig<Ledgers>, at: NodeId, count: u64) {
     let deadline = rig.now.after(TIMEOUT);
     for number in 0..count {
-        let request = driver::Request::Propose(command(number));
+        let request = replica::Request::Propose(command(number));
         rig.give(at, Event::Request { waiter: Waiter::Service(0), request, deadline });
     }
     rig.flush(at);

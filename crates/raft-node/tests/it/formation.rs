@@ -6,8 +6,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use raft_core::{AppendResult, Body, Message, NodeId};
-use raft_node::driver::PeerEvent;
-use raft_node::{Answer, FormationState, NodeEvent, PeerMessage, StartError};
+use raft_node::{Answer, NodeEvent, StartError};
+use raft_replica::messages::peer::{FormationState, PeerMessage};
+use raft_replica::replica::PeerEvent;
 use raft_storage::MemDisk;
 
 use crate::cluster::{Cluster, Link, Step, WithLists, n};
@@ -336,7 +337,11 @@ fn record_for_another_list_is_not_prepared() {
     let prepared = messages.find(|message| matches!(message, PeerMessage::Formation(FormationState::Prepared(_))));
     let mut cluster = Cluster::stopped(3, 1);
     cluster.start(n(2));
-    let from = raft_node::PeerIdentity { id: n(1), disk: raft_core::DiskId(7), incarnation: raft_core::Incarnation(1) };
+    let from = raft_replica::replica::PeerIdentity {
+        id: n(1),
+        disk: raft_core::DiskId(7),
+        incarnation: raft_core::Incarnation(1),
+    };
     cluster.handle(n(2), PeerEvent::Message { from, message: prepared.unwrap().clone() });
     assert!(!cluster.can(Step::DiskJobs(n(2))), "nothing is written");
     assert!(cluster.logged(n(2)).contains("listing [1, 2], this node with [1, 2, 3]"), "{}", cluster.logged(n(2)));
@@ -346,8 +351,11 @@ fn record_for_another_list_is_not_prepared() {
 fn unlisted_server_is_ignored_during_formation() {
     let mut cluster = Cluster::stopped(3, 1);
     cluster.start_all();
-    let unlisted =
-        raft_node::PeerIdentity { id: n(9), disk: raft_core::DiskId(9), incarnation: raft_core::Incarnation(1) };
+    let unlisted = raft_replica::replica::PeerIdentity {
+        id: n(9),
+        disk: raft_core::DiskId(9),
+        incarnation: raft_core::Incarnation(1),
+    };
     let waiting = PeerMessage::Formation(FormationState::Waiting { listed: vec![1, 2, 3] });
     for id in cluster.ids() {
         cluster.handle(id, PeerEvent::Message { from: unlisted, message: waiting.clone() });

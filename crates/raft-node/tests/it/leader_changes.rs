@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use raft_core::{NodeId, RoleName, Term};
-use raft_node::driver::PeerEvent;
-use raft_node::{FormationState, PeerMessage};
+use raft_replica::messages::peer::{FormationState, PeerMessage};
+use raft_replica::replica::PeerEvent;
 
 use crate::cluster::{Cluster, WithLists, n};
 

@@ -1,8 +1,8 @@
 //! The leadership as a watch, the leader's job, and proposals that are bound to a term.
 
 use raft_core::Term;
-use raft_node::driver;
 use raft_node::{Answer, CallError, Failure, Leadership, Typed};
+use raft_replica::replica;
 use tokio::sync::mpsc;
 
 use crate::cluster::{self, Cluster, WithLists, n};
@@ -98,7 +98,7 @@ async fn the_job_of_a_deposed_leader_is_dropped_while_its_node_runs() {
 fn propose_in(cluster: &mut Cluster, at: raft_core::NodeId, term: Term) -> u64 {
     let request = cluster.note_request(at);
     let deadline = cluster.now.after(cluster::TIMEOUT);
-    cluster.request(at, request, driver::Request::ProposeIn(term, command(request)), deadline);
+    cluster.request(at, request, replica::Request::ProposeIn(term, command(request)), deadline);
     request
 }
 

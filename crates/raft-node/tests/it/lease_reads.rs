@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use raft_node::driver::Request;
 use raft_node::{Answer, NodeConfig, Typed};
+use raft_replica::replica::Request;
 
 use crate::apps::AppCluster;
 use crate::cluster::n;

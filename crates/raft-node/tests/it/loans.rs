@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::mpsc::{Receiver, sync_channel};
 use std::time::Duration;
 
-use raft_node::driver::Request;
 use raft_node::{Answer, App, Committed, Failure, Node, Typed};
+use raft_replica::replica::Request;
 use serde::{Deserialize, Serialize, Serializer};
 use tempfile::TempDir;
 

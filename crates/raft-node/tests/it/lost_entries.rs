@@ -4,7 +4,8 @@
 use std::time::Duration;
 
 use raft_core::{LogIndex, NodeId, RoleName};
-use raft_node::{Answer, NodeEvent, PeerMessage};
+use raft_node::{Answer, NodeEvent};
+use raft_replica::messages::peer::PeerMessage;
 use raft_storage::Disk as _;
 
 use crate::cluster::{Cluster, Step, WithLists, n};

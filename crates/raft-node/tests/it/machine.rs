@@ -4,8 +4,8 @@ use std::cell::RefCell;
 
 use bytes::Bytes;
 use raft_core::{ClusterTime, LogIndex};
-use raft_node::driver::{Class, Label};
 use raft_node::{FeatureLevels, RestoreError, StateMachine};
+use raft_replica::machine::label::{Class, Label};
 
 /// A number that the state hash ignores and every restore rejects. It simulates a bit flip in the memory of a value.
 pub(crate) const UNHASHED: u64 = 0xBAD_BAD;

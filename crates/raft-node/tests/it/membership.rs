@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use raft_core::{ChangeRefusal, DiskId, Incarnation, MemberRole, Raft};
-use raft_node::driver::PeerEvent;
-use raft_node::{Answer, Failure, MemberRequest, Members, NodeEvent, PeerIdentity, PeerMessage};
+use raft_node::{Answer, Failure, MemberRequest, Members, NodeEvent};
+use raft_replica::messages::peer::PeerMessage;
+use raft_replica::replica::PeerEvent;
+use raft_replica::replica::PeerIdentity;
 
 use crate::cluster::{Cluster, WithLists, address_of, n};
 

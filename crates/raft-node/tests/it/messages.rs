@@ -5,7 +5,8 @@
 use bytes::{Bytes, BytesMut};
 use raft_core::{Body, ClusterTime, Entry, LogIndex, LogPosition, Message, Payload, Term};
 use raft_net::{Frame, FrameKind};
-use raft_node::{FormationRecord, FormationState, ForwardRefusal, Leadership, MAX_COMMAND_BYTES, PeerMessage};
+use raft_node::{Leadership, MAX_COMMAND_BYTES};
+use raft_replica::messages::peer::{FormationRecord, FormationState, ForwardRefusal, PeerMessage};
 
 use crate::cluster::n;
 
@@ -98,7 +99,7 @@ fn every_variant_has_a_fixture() {
         let header = Bytes::from([header, &[0; 40]].concat());
         let frame = Frame { kind: FrameKind::Node, group: 0, header, payload: Bytes::new() };
         // Trailing zeros are left after a known variant; an unknown one fails earlier.
-        !matches!(PeerMessage::from_frame(frame), Err(raft_node::PeerMessageError::Node(_)))
+        !matches!(PeerMessage::from_frame(frame), Err(raft_replica::messages::peer_frames::PeerMessageError::Node(_)))
     };
     assert!(is_read(&[13]) && !is_read(&[14]), "messages");
     assert!(is_read(&[0, 2]) && !is_read(&[0, 3]), "states of a formation");

@@ -5,8 +5,10 @@ use std::time::Duration;
 
 use raft_core::{DiskId, NodeId};
 use raft_net::LinkKind;
-use raft_node::driver::PeerEvent;
-use raft_node::{Answer, ChangeRefusal, Failure, MemberRequest, PeerIdentity, PeerMessage, Serves};
+use raft_node::{Answer, ChangeRefusal, Failure, MemberRequest, Serves};
+use raft_replica::messages::peer::PeerMessage;
+use raft_replica::replica::PeerEvent;
+use raft_replica::replica::PeerIdentity;
 
 use crate::cluster::{Cluster, WithLists, address_of, n};
 

@@ -4,8 +4,10 @@ use std::time::Duration;
 
 use raft_core::{Body, Message, NodeId, RoleName};
 use raft_net::LinkKind;
-use raft_node::driver::{self, Event};
-use raft_node::{Answer, Failure, PeerMessage};
+use raft_node::{Answer, Failure};
+use raft_replica::messages::peer::PeerMessage;
+use raft_replica::replica;
+use raft_replica::server::event::Event;
 
 use crate::cluster::{Cluster, Request, TIMEOUT, WithLists, applied_at, followers, n};
 
@@ -38,7 +40,7 @@ fn three_hundred_reads_take_at_most_three_heartbeat_rounds() {
         let reads = 1_000 * id.as_u64()..1_000 * id.as_u64() + 100;
         cluster.program.waiting.extend(reads.clone().map(|read| (read, id)));
         for read in reads {
-            cluster.queue(id, read, driver::Request::Read, TIMEOUT);
+            cluster.queue(id, read, replica::Request::Read, TIMEOUT);
         }
         cluster.flush(id);
     }
@@ -145,7 +147,7 @@ fn concurrent_reads_share_one_read_index_request() {
     let follower = cluster.follower();
     cluster.program.sent.clear();
     for read in 1_000..1_050 {
-        cluster.queue(follower, read, driver::Request::Read, TIMEOUT);
+        cluster.queue(follower, read, replica::Request::Read, TIMEOUT);
     }
     cluster.flush(follower);
     let questions =
@@ -250,7 +252,7 @@ fn pending_local_reads_are_limited_and_answered_when_the_server_stops() {
     cluster.program.requests = LIMIT;
     cluster.program.waiting.extend((1..=LIMIT).map(|read| (read, n(1))));
     for read in 1..=LIMIT {
-        cluster.queue(n(1), read, driver::Request::ReadLocal { revision: u64::MAX }, TIMEOUT);
+        cluster.queue(n(1), read, replica::Request::ReadLocal { revision: u64::MAX }, TIMEOUT);
     }
     let refused = cluster.read_local(n(1), u64::MAX);
     assert_eq!(cluster.answer(refused), Some(&Answer::Failed(Failure::Overloaded)));

@@ -2,8 +2,14 @@
 //! heartbeats.
 
 use raft_core::Instant;
-use raft_node::driver::{Completion, DataDir, Event, LogPlace, Next, Server, Settings};
-use raft_node::{DiskQueue, NoClients, NodeConfig, Randomness, RecoveredServer, StateMachine as _};
+use raft_node::{NoClients, NodeConfig, StateMachine as _};
+use raft_replica::disk::data_dir::{DataDir, LogPlace};
+use raft_replica::disk::queue::DiskQueue;
+use raft_replica::replica::work::Next;
+use raft_replica::replica::{Completion, Settings};
+use raft_replica::server::Server;
+use raft_replica::server::event::Event;
+use raft_replica::server::start::{Randomness, RecoveredServer};
 use raft_storage::{MemDisk, Options};
 
 use crate::cluster::{Cluster, WithLists, n};

@@ -305,7 +305,7 @@ fn a_full_disk_says_so_if_no_snapshot_can_shrink_the_log() {
     let large = Typed::<Table<Omitted>>::encode(&vec![Omitted { members: vec![1; 20_000] }]).unwrap();
 
     let is_reported = (0..200).any(|_| {
-        cluster.submit(n(1), raft_node::driver::Request::Propose(large.clone()));
+        cluster.submit(n(1), raft_replica::replica::Request::Propose(large.clone()));
         cluster.rig.run_for(Duration::from_millis(100));
         cluster.rig.replica(n(1)).trouble() == Some(raft_node::cluster::Trouble::LogCannotShrink)
     });

@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use raft_core::{Body, Message, NodeId};
-use raft_node::{Answer, PeerMessage};
+use raft_node::Answer;
+use raft_replica::messages::peer::PeerMessage;
 
 use crate::cluster::{Cluster, Step, WithLists, followers, n};
 

@@ -7,10 +7,11 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::{Instant, NodeId};
-use raft_node::driver::{Request, Settings, Work};
 use raft_node::testing::Host;
 use raft_node::testing::rig::{Probe, Program, Rig, ServerOf, Step};
 use raft_node::{Answer, App, Committed, Durable, StateMachine, Typed};
+use raft_replica::replica::work::Work;
+use raft_replica::replica::{Request, Settings};
 
 use crate::cluster::TIMEOUT;
 use crate::ledger::{APPLIED, Ledger};
@@ -133,8 +134,11 @@ impl<M: StateMachine> SlowCluster<M> {
             self.rig.program.commands.push((now, None));
 
             let request = Request::Propose(self.command.clone());
-            let waiter = raft_node::Waiter::Service(number);
-            self.rig.give(at, raft_node::driver::Event::Request { waiter, request, deadline: now.after(TIMEOUT) });
+            let waiter = raft_replica::server::waiter::Waiter::Service(number);
+            self.rig.give(
+                at,
+                raft_replica::server::event::Event::Request { waiter, request, deadline: now.after(TIMEOUT) },
+            );
             self.run_for(SECOND / rate);
         }
 

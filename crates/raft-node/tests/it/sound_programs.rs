@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use raft_node::driver::Request;
 use raft_node::testing::check_upgrade;
-use raft_node::testing::guards::Guard;
 use raft_node::{Answer, App, Committed, FeatureLevels, Node, NodeEvent, Typed};
+use raft_replica::guards::Guard;
+use raft_replica::replica::Request;
 use serde::{Deserialize, Serialize};
 use tempfile::TempDir;
 

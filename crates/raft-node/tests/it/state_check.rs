@@ -4,8 +4,9 @@
 use std::time::Duration;
 
 use raft_core::{LogIndex, NodeId};
-use raft_node::driver::PeerEvent;
-use raft_node::{Answer, Failure, NodeEvent, PeerMessage};
+use raft_node::{Answer, Failure, NodeEvent};
+use raft_replica::messages::peer::PeerMessage;
+use raft_replica::replica::PeerEvent;
 
 use crate::cluster::{Cluster, WithLists, n};
 use crate::machine::UNHASHED;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use raft_core::NodeId;
 use raft_node::Durable;
 use raft_node::cluster::Trouble;
-use raft_node::driver::Event;
+use raft_replica::server::event::Event;
 use raft_storage::Disk;
 
 use crate::ledger::Ledger;

@@ -4,8 +4,10 @@
 use std::time::Duration;
 
 use raft_core::{Body, LogPosition, Message, NodeId, RoleName, Term, TransferReason};
-use raft_node::driver::{Event, PeerEvent};
-use raft_node::{Answer, Failure, ForwardRefusal, Leadership, MemberRequest, PeerMessage};
+use raft_node::{Answer, Failure, Leadership, MemberRequest};
+use raft_replica::messages::peer::{ForwardRefusal, PeerMessage};
+use raft_replica::replica::PeerEvent;
+use raft_replica::server::event::Event;
 
 use crate::cluster::{Cluster, Request, TIMEOUT, WithLists, n};
 use crate::cluster::{applied_at, followers, is_forward, link_with};

@@ -9,13 +9,13 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use raft_core::{ClusterTime, LogIndex, NodeId};
 use raft_net::{Encrypting, Encryption, Stream};
-use raft_node::driver;
 use raft_node::testing::Host;
 use raft_node::testing::rig::{Probe, Program, Rig};
 use raft_node::{
     Network, NoClients, Node, NodeConfig, NodeEvent, RestoreError, Small, SmallMachine, StartError, StateMachine,
     Status,
 };
+use raft_replica::replica;
 use raft_storage::{Disk, MemDisk};
 use tempfile::TempDir;
 
@@ -99,7 +99,7 @@ fn a_snapshot_that_cannot_be_read_is_taken_again() {
     rig.start_all();
     rig.settle();
     for _ in 0..10 {
-        rig.request(n(1), 0, driver::Request::Propose(vec![0; 1_000].into()), rig.now.after(TIMEOUT));
+        rig.request(n(1), 0, replica::Request::Propose(vec![0; 1_000].into()), rig.now.after(TIMEOUT));
     }
     rig.run_for(Duration::from_secs(30));
     let has_failed =

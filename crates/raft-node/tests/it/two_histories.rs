@@ -5,8 +5,10 @@ use std::time::Duration;
 
 use raft_core::{Entry, LogIndex, NodeId, Payload, Raft};
 use raft_node::cluster::Trouble;
-use raft_node::driver::{LogPlace, PeerEvent};
-use raft_node::{Answer, Failure, PeerMessage};
+use raft_node::{Answer, Failure};
+use raft_replica::disk::data_dir::LogPlace;
+use raft_replica::messages::peer::PeerMessage;
+use raft_replica::replica::PeerEvent;
 use raft_storage::{Mark, MemDisk};
 use rand_core::{Rng, SeedableRng};
 use rand_pcg::Pcg64Mcg;

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use raft_node::cluster::Trouble;
-use raft_node::driver::Request;
 use raft_node::testing::{ViolationKind, check_upgrade};
 use raft_node::{Answer, App, CallError, Committed, Failure, FeatureLevels, Node, Typed};
+use raft_replica::replica::Request;
 use serde::{Deserialize, Serialize};
 
 use crate::apps::AppCluster;

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use raft_core::NodeId;
 use raft_net::{AcceptLimits, Announcement, HandshakeRefusal, Hello, Role, Stream};
-use raft_node::claim_wait;
+use raft_replica::replica::claim_wait;
 use raft_tls::{ClientHello, Purpose};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;

@@ -2,7 +2,8 @@
 
 use kv_store::protocol::{BackupLabel, CopiedEntry, EntryContent, EntryMark, FoundLog, LogPage, LogReply, LogRequest};
 use raft_core::{Entry, LogIndex, Payload, Snapshot};
-use raft_node::{EntryId, LogCopy, StateMachine};
+use raft_node::StateMachine;
+use raft_replica::replica::{EntryId, LogCopy};
 
 use crate::context::Context;
 

@@ -10,7 +10,7 @@ use kv_store::protocol::{AnnexListing, AnyRead, ApiCall, BackupLabel, LogRequest
 use kv_store::{ReadOptions, Revision};
 use raft_core::Instant;
 use raft_node::ConnectionId;
-use raft_node::driver::ClientName;
+use raft_replica::replica::ClientName;
 
 use crate::audit::Audit;
 use crate::latencies::{CallKind, Receipt};

@@ -18,8 +18,8 @@ use kv_store::protocol::{ApiCall, Profile, disguise};
 use kv_store::{NodeMemory, NodeStatistics, Policy};
 use raft_core::Instant;
 use raft_net::{Frame, FrameKind};
-use raft_node::driver::ClientName;
 use raft_node::{Answer, Caller, ConnectionId, Failure, Replies, Service};
+use raft_replica::replica::ClientName;
 
 use crate::audit::{Audit, AuditLog};
 use crate::catch_up::CatchUp;

@@ -17,7 +17,8 @@ use std::path::Path;
 use kv_service::KvMachine;
 use kv_store::FEATURE_LEVEL;
 use raft_core::{Entry, LogIndex, Payload};
-use raft_node::{SnapshotWorker, StateMachine};
+use raft_node::StateMachine;
+use raft_replica::disk::snapshot_worker::SnapshotWorker;
 use raft_storage::{Contents, FsDisk, LogStream, stream_log};
 
 use self::flags::{AllRecoverFlags, AllRestoreFlags, Tool};

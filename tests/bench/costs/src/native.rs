@@ -6,10 +6,10 @@ use kv_store::api::{Consistency, Request, RequestBody, Response, ResponseBody};
 use kv_store::{ClientId, Command, FEATURE_LEVEL, Principal, Query, SessionHeader, Stamp};
 use raft_core::NodeId;
 use raft_net::{Frame, FrameKind, Hello, Welcome};
-use raft_node::driver::{ClientEvent, Event};
 use raft_node::testing::Host;
 use raft_node::testing::rig::{Program, Rig};
 use raft_node::{ConnectionId, Serves};
+use raft_replica::server::event::{ClientEvent, Event};
 
 use crate::workload::{IN_FLIGHT, VALUE, keys, run_batch};
 

@@ -5,10 +5,12 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::NodeId;
-use raft_node::driver::{Event, Request, Settings};
 use raft_node::testing::Host;
 use raft_node::testing::rig::{Calls, Probe, Program, Rig};
-use raft_node::{Answer, App, Committed, Typed, Waiter};
+use raft_node::{Answer, App, Committed, Typed};
+use raft_replica::replica::{Request, Settings};
+use raft_replica::server::event::Event;
+use raft_replica::server::waiter::Waiter;
 use serde::{Deserialize, Serialize};
 
 use crate::workload::{IN_FLIGHT, VALUE, keys, run_batch};

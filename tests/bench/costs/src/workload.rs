@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 use raft_core::NodeId;
-use raft_node::driver::Event;
 use raft_node::testing::rig::{Program, Rig};
+use raft_replica::server::event::Event;
 
 /// `cargo xtask costs` divides by this.
 const REQUESTS: usize = 1_024;

@@ -8,8 +8,10 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use raft_core::{Body, Configuration, Entry, Half, HardState, LogIndex, LogPosition, Message, NodeId, Term, Write};
-use raft_node::DiskJob;
-use raft_node::{DiskCompletion, PeerMessage, Replica};
+use raft_node::Replica;
+use raft_replica::disk::jobs::DiskCompletion;
+use raft_replica::disk::jobs::DiskJob;
+use raft_replica::messages::peer::PeerMessage;
 use raft_storage::Formation;
 
 use super::ledger::Ledger;

@@ -1,12 +1,12 @@
 //! No false alarm: a guard fires only in a run that contains its fault.
 //!
-//! [`raft_node::testing::guards`] has the table. This notes what has happened to each machine, and looks the guard up.
+//! [`raft_replica::guards`] has the table. This notes what has happened to each machine, and looks the guard up.
 
 use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::ops::Range;
 
-use raft_node::testing::guards::{Circumstance, Guard};
+use raft_replica::guards::{Circumstance, Guard};
 use redis_engine::Cause;
 
 use super::Violation;

@@ -2,7 +2,7 @@
 
 use raft_core::{Configuration, MemberRole, NodeId};
 use raft_net::HandshakeRefusal;
-use raft_node::testing::guards::Circumstance;
+use raft_replica::guards::Circumstance;
 
 use crate::node::Node;
 

@@ -45,9 +45,10 @@ pub(crate) mod writes;
 
 use kv_service::KvMachine;
 use raft_core::{Effect, LogIndex, Raft, RoleName, Term};
-use raft_node::driver::Work;
-use raft_node::testing::guards::Circumstance;
-use raft_node::{DiskJob, NodeEvent};
+use raft_node::NodeEvent;
+use raft_replica::disk::jobs::DiskJob;
+use raft_replica::guards::Circumstance;
+use raft_replica::replica::work::Work;
 
 use self::stalled_leader::Surroundings;
 use crate::coverage::{Count, Coverage};
@@ -241,7 +242,7 @@ impl Checkers {
 /// Counts the rare paths that a step has taken.
 fn count_rare(step: &Step<'_>, coverage: &mut Coverage) {
     use raft_core::{AppendResult, Body, LogPosition, Message, Reason, VoteDecision as Vote};
-    use raft_node::PeerMessage;
+    use raft_replica::messages::peer::PeerMessage;
 
     for event in &step.work.events {
         match event {

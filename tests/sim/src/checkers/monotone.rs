@@ -1,7 +1,7 @@
 //! A server's term never decreases, also across restarts; commit and applied index never do while it runs.
 
 use raft_core::{LogIndex, Term};
-use raft_node::PeerMessage;
+use raft_replica::messages::peer::PeerMessage;
 
 use super::{Step, Verdict};
 

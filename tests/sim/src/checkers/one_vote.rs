@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use raft_core::{Body, NodeId, Term};
-use raft_node::PeerMessage;
+use raft_replica::messages::peer::PeerMessage;
 
 use super::{Step, Verdict};
 

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use raft_core::{Body, Incarnation, LogIndex, Message, ReadId};
-use raft_node::PeerMessage;
+use raft_replica::messages::peer::PeerMessage;
 
 use super::ledger::Ledger;
 use super::{Step, Verdict};

@@ -8,7 +8,8 @@ use kv_store::ops::{Get, KeyValue, Op, OpResult, Read};
 use kv_store::{Found, Item, Keys, KvStore, Query, Revision};
 use raft_core::{Effect, LogIndex, RoleName};
 use raft_net::FrameKind;
-use raft_node::{NodeEvent, SnapshotJob};
+use raft_node::NodeEvent;
+use raft_replica::disk::jobs::SnapshotJob;
 
 use super::ledger::Ledger;
 use super::{Step, Verdict};

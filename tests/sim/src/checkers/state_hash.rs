@@ -3,7 +3,9 @@
 
 use kv_service::KvMachine;
 use raft_core::LogIndex;
-use raft_node::{PeerIdentity, PeerMessage, Replica};
+use raft_node::Replica;
+use raft_replica::messages::peer::PeerMessage;
+use raft_replica::replica::PeerIdentity;
 
 use super::ledger::{Ledger, Mark};
 use super::{Step, Verdict};

@@ -1,7 +1,7 @@
 //! The conditions of a run: the settings of its servers, and the manners of its network, disks and clients.
 
 use kv_store::Policy;
-use raft_node::driver::LogPlace;
+use raft_replica::disk::data_dir::LogPlace;
 
 use super::LATEST_LEVEL;
 use crate::random::Random;

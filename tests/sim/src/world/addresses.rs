@@ -4,7 +4,7 @@
 //! as they are, so lists become outdated.
 
 use kv_store::api::{MemberChange, RequestBody};
-use raft_node::testing::guards::Circumstance;
+use raft_replica::guards::Circumstance;
 
 use super::World;
 use crate::coverage::Count;

@@ -7,8 +7,8 @@ use kv_store::api::{RequestErrorKind, ResponseBody};
 use kv_store::{Limit, Refusal};
 use raft_core::{Instant, NodeId};
 use raft_net::{Frame, FrameKind, HandshakeRefusal};
-use raft_node::testing::guards::{Circumstance, Guard};
 use raft_node::{ConnectionId, NodeEvent};
+use raft_replica::guards::{Circumstance, Guard};
 
 use super::World;
 use crate::checkers::answers::{self, Answered};

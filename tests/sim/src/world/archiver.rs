@@ -1,7 +1,7 @@
 //! An archiver beside each server. It begins at the start of the log, is slow enough to need the disk, and often starts over.
 
 use raft_core::LogIndex;
-use raft_node::{EntryId, LogCopy};
+use raft_replica::replica::{EntryId, LogCopy};
 
 use super::World;
 use crate::checkers::Violation;

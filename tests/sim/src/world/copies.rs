@@ -5,9 +5,12 @@
 
 use raft_core::{Body, Instant, LogIndex, Message, PeerIdentity, ReadRound};
 use raft_net::LinkKind;
-use raft_node::driver::{Event as ServerEvent, Next, PeerEvent};
-use raft_node::testing::guards::Circumstance;
-use raft_node::{NodeError, PeerMessage};
+use raft_node::NodeError;
+use raft_replica::guards::Circumstance;
+use raft_replica::messages::peer::PeerMessage;
+use raft_replica::replica::PeerEvent;
+use raft_replica::replica::work::Next;
+use raft_replica::server::event::Event as ServerEvent;
 use raft_storage::MemDisk;
 
 use super::World;

@@ -1,8 +1,9 @@
 //! The work of disks: jobs for the log and for snapshots, side by side, each in order; and reads of the log.
 
-use raft_node::driver::Completion;
-use raft_node::testing::guards::Guard;
-use raft_node::{DiskCompletion, DiskJob, LogRead, NodeError};
+use raft_node::{LogRead, NodeError};
+use raft_replica::disk::jobs::{DiskCompletion, DiskJob};
+use raft_replica::guards::Guard;
+use raft_replica::replica::Completion;
 use raft_storage::WriteError;
 
 use super::{DISK_IDLE, Event, World};

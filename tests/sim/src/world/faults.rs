@@ -1,7 +1,7 @@
 //! Faults: each begins at its time, and is reversed when it ends.
 
 use raft_core::{MemberRole, RoleName};
-use raft_node::testing::guards::Circumstance;
+use raft_replica::guards::Circumstance;
 use raft_storage::MemDisk;
 
 use super::{Event, World};

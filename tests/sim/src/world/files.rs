@@ -2,8 +2,8 @@
 //!
 //! A clean-up job deletes files, and the server has to write them again. A backup program changes only their times.
 
-use raft_node::driver::Completion;
-use raft_node::testing::guards::Circumstance;
+use raft_replica::guards::Circumstance;
+use raft_replica::replica::Completion;
 use raft_storage::{Disk, FileCheck};
 
 use super::{Event, World};

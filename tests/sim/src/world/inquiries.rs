@@ -1,8 +1,10 @@
 //! Handshakes that only ask who is there: a leader checks an address, and a joining node searches for members.
 
 use raft_net::{Announcement, Hello, Welcome};
-use raft_node::driver::{PeerEvent, Search};
-use raft_node::{HandshakeView, Inquiry};
+use raft_replica::replica::Inquiry;
+use raft_replica::replica::PeerEvent;
+use raft_replica::replica::work::Search;
+use raft_replica::server::handshake_rules::HandshakeView;
 
 use super::links::SERVES;
 use super::{Event, World};

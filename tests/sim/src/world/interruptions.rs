@@ -3,7 +3,7 @@
 //! A paused server misses the messages of its peers, and crawls through the rest of the command when it wakes. That gives the others
 //! time to elect another leader, or to compact their logs and send it a snapshot, before the command is finished.
 
-use raft_node::PeerMessage;
+use raft_replica::messages::peer::PeerMessage;
 
 use super::{Event, World};
 use crate::coverage::Count;

@@ -7,7 +7,8 @@ use std::collections::BTreeMap;
 use raft_core::{DiskId, Instant, NodeId};
 use raft_net::LinkKind;
 use raft_node::Serves;
-use raft_node::driver::{PeerEvent, may_keep_links};
+use raft_replica::replica::PeerEvent;
+use raft_replica::replica::work::may_keep_links;
 
 use super::{Event, World};
 use crate::coverage::Count;

@@ -3,7 +3,7 @@
 use raft_core::{Body, Message, NodeId};
 use raft_net::LinkKind;
 use raft_net::peer::SendError;
-use raft_node::PeerMessage;
+use raft_replica::messages::peer::PeerMessage;
 
 use super::{Event, World};
 use crate::coverage::Count;

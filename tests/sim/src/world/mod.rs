@@ -30,7 +30,8 @@ use std::collections::{BTreeMap, VecDeque};
 
 use raft_core::NodeId;
 use raft_net::{Frame, LinkKind};
-use raft_node::{Caller, ConnectionId, Inquiry};
+use raft_node::{Caller, ConnectionId};
+use raft_replica::replica::Inquiry;
 
 use self::client::Client;
 use self::crowd::Crowd;

@@ -6,7 +6,7 @@ use kv_store::api::{Leadership, MemberChange, Request, RequestBody, RequestError
 use kv_store::auth::ROOT;
 use raft_core::{MemberRole, NodeId};
 use raft_net::{Frame, FrameKind};
-use raft_node::testing::guards::Circumstance;
+use raft_replica::guards::Circumstance;
 
 use super::{Event, Owner, World};
 use crate::checkers::Violation;

@@ -2,9 +2,12 @@
 
 use kv_service::{ClientService, KvMachine, ServiceLimits};
 use raft_core::{DiskId, Entry, Instant, LogIndex, Raft};
-use raft_node::driver::DataDir;
-use raft_node::testing::guards::{Circumstance, Guard};
-use raft_node::{DiskQueue, FeatureLevels, PeerIdentity, Randomness, RecoveredServer, StartError};
+use raft_node::{FeatureLevels, StartError};
+use raft_replica::disk::data_dir::DataDir;
+use raft_replica::disk::queue::DiskQueue;
+use raft_replica::guards::{Circumstance, Guard};
+use raft_replica::replica::PeerIdentity;
+use raft_replica::server::start::{Randomness, RecoveredServer};
 use raft_storage::{Corruption, LogReader, OpenError, Unsynced};
 
 use super::rot::HARD_STATE;

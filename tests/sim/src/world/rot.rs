@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use raft_core::{Configuration, Half, LogPosition, NodeId};
-use raft_node::testing::guards::Circumstance;
+use raft_replica::guards::Circumstance;
 use raft_storage::{Disk, MemDisk, Options, Storage};
 
 use super::World;

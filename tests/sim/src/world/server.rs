@@ -7,9 +7,15 @@ use bytes::Bytes;
 use kv_service::KvMachine;
 use raft_core::{Effect, Instant};
 use raft_net::Frame;
-use raft_node::driver::{ClientEvent, Completion, Next, PeerEvent, Request, Work};
-use raft_node::testing::guards::Guard;
-use raft_node::{ConnectionId, Failure, NodeError, NodeEvent, PeerIdentity, PeerMessage, SnapshotDone, Waiter};
+use raft_node::{ConnectionId, Failure, NodeError, NodeEvent};
+use raft_replica::disk::jobs::SnapshotDone;
+use raft_replica::guards::Guard;
+use raft_replica::messages::peer::PeerMessage;
+use raft_replica::replica::PeerIdentity;
+use raft_replica::replica::work::{Next, Work};
+use raft_replica::replica::{Completion, PeerEvent, Request};
+use raft_replica::server::event::ClientEvent;
+use raft_replica::server::waiter::Waiter;
 use tokio::sync::oneshot;
 
 use super::{Event, World};

@@ -6,7 +6,7 @@
 
 use raft_core::{DiskId, NodeId};
 use raft_net::LinkKind;
-use raft_node::testing::guards::Circumstance;
+use raft_replica::guards::Circumstance;
 
 use super::{Event, World};
 use crate::checkers::identity;

@@ -2,15 +2,15 @@
 
 use raft_core::Instant;
 use raft_net::FrameKind;
+use raft_replica::machine::StateMachine;
+use raft_replica::messages::replies::{ConnectionId, Replies};
+use raft_replica::server::event::{ClientEvent, Event};
+use raft_replica::server::service::Service;
 
 use super::EventLoop;
 use crate::io::logging::Subject;
 use crate::io::net::client_handle::ClientHandle;
 use crate::io::net::event::ClientReport;
-use crate::machine::StateMachine;
-use crate::messages::replies::{ConnectionId, Replies};
-use crate::server::event::{ClientEvent, Event};
-use crate::server::service::Service;
 
 /// A connected client.
 pub(in crate::io) struct Client {

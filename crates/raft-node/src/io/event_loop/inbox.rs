@@ -3,20 +3,20 @@
 //! The disk and the peers come before the clients, so that a flood of requests delays no heartbeat.
 
 use raft_net::peer::LinkEvent;
+use raft_replica::disk::jobs::{DiskCompletion, MachineDone};
+use raft_replica::error::NodeError;
+use raft_replica::machine::StateMachine;
+use raft_replica::replica::Completion;
+use raft_replica::server::event::Event;
+use raft_replica::server::service::Service;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 use super::EventLoop;
 use super::timer::WakeupTimer;
-use crate::disk::jobs::{DiskCompletion, MachineDone};
-use crate::error::NodeError;
 use crate::io::net::event::{ClientReport, PeerReport};
 use crate::io::remote::HandleRequest;
 use crate::io::threads::{Reports, log_writer};
-use crate::machine::StateMachine;
-use crate::replica::Completion;
-use crate::server::event::Event;
-use crate::server::service::Service;
 
 /// The maximum number of events per iteration.
 const MAX_EVENTS_PER_ITERATION: usize = 1_024;

@@ -5,6 +5,11 @@ use std::collections::BTreeMap;
 use raft_core::{Instant, NodeId};
 use raft_net::peer::{LinkEvent, LinkSender, Recipient, SendError};
 use raft_net::{LinkKind, Welcome};
+use raft_replica::machine::StateMachine;
+use raft_replica::messages::peer::PeerMessage;
+use raft_replica::replica::work::Search;
+use raft_replica::replica::{Inquiry, PeerEvent};
+use raft_replica::server::service::Service;
 use tokio::sync::mpsc;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -12,11 +17,6 @@ use super::EventLoop;
 use crate::io::logging::Subject;
 use crate::io::net::dial::{self, PeerDialer, PeerLinks};
 use crate::io::net::event::PeerReport;
-use crate::machine::StateMachine;
-use crate::messages::peer::PeerMessage;
-use crate::replica::work::Search;
-use crate::replica::{Inquiry, PeerEvent};
-use crate::server::service::Service;
 
 /// All that this node dials.
 pub(in crate::io) struct Links {

@@ -6,12 +6,11 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use raft_core::{Body, Instant, LogIndex, Message, NodeId, Raft, ReadRound, Term};
-
-use crate::machine::StateMachine;
-use crate::messages::peer::PeerMessage;
-use crate::observe::counters::Counters;
-use crate::observe::metrics::{Metrics, PeerMetrics};
-use crate::replica::Replica;
+use raft_replica::machine::StateMachine;
+use raft_replica::messages::peer::PeerMessage;
+use raft_replica::observe::counters::Counters;
+use raft_replica::observe::metrics::{Metrics, PeerMetrics};
+use raft_replica::replica::Replica;
 
 #[derive(Debug, Default)]
 pub(crate) struct MetricsCollector {
@@ -142,10 +141,11 @@ impl MetricsCollector {
 
     fn peer_metrics(&self, raft: &Raft, is_connected: impl Fn(NodeId) -> bool) -> BTreeMap<NodeId, PeerMetrics> {
         let matched: BTreeMap<NodeId, LogIndex> = raft.matched().into_iter().collect();
-        let of = |id| PeerMetrics {
-            is_connected: is_connected(id),
-            lag_entries: matched.get(&id).map(|matched| raft.log().last_index().0.saturating_sub(matched.0)),
-            ..self.peers.get(&id).map(|peer| peer.totals.clone()).unwrap_or_default()
+        let of = |id| {
+            let mut metrics = self.peers.get(&id).map(|peer| peer.totals.clone()).unwrap_or_default();
+            metrics.is_connected = is_connected(id);
+            metrics.lag_entries = matched.get(&id).map(|matched| raft.log().last_index().0.saturating_sub(matched.0));
+            metrics
         };
 
         raft.configuration().members().filter(|(id, _)| *id != raft.id()).map(|(id, _)| (id, of(id))).collect()

@@ -4,10 +4,10 @@ use std::pin::Pin;
 use std::time::Duration;
 
 use raft_core::Instant;
+use raft_replica::replica::IMMEDIATELY;
 use tokio::time::Sleep;
 
 use crate::io::monotonic_clock::MonotonicClock;
-use crate::replica::IMMEDIATELY;
 
 pub(super) struct WakeupTimer {
     at: Instant,

@@ -9,6 +9,9 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use raft_net::{AcceptLimits, Encrypting, Encryption, HandshakeRefusal, PauseDetector, Stream};
+use raft_replica::config::NodeConfig;
+use raft_replica::server::caller::Caller;
+use raft_replica::server::handshake_rules::Serves;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime;
 use tokio_util::sync::CancellationToken;
@@ -22,10 +25,7 @@ use super::limits::{HandshakePermits, IoLimits};
 use super::network::{Incoming, Routed, Router};
 use super::open_files::ConnectionLimits;
 use super::other_hosts;
-use crate::config::NodeConfig;
 use crate::io::logging::{Logger, Subject};
-use crate::server::caller::Caller;
-use crate::server::handshake_rules::Serves;
 
 /// The pause after the system denied a connection.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);

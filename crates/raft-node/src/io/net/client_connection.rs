@@ -12,6 +12,9 @@ use std::time::Duration;
 
 use bytes::BytesMut;
 use raft_net::{Frame, FrameCodec, FrameKind, StreamConnection, Writer};
+use raft_replica::messages::replies::ConnectionId;
+use raft_replica::server::caller::Caller;
+use raft_replica::server::event::ClientEvent;
 use tokio::sync::{Semaphore, mpsc};
 use tokio_util::codec::Encoder;
 use tokio_util::sync::CancellationToken;
@@ -21,9 +24,6 @@ use super::context::AcceptContext;
 use super::event::ClientReport;
 use super::frame_reader::{IDLE_AFTER, KEPT_BYTES, Reader};
 use crate::io::logging::Subject;
-use crate::messages::replies::ConnectionId;
-use crate::server::caller::Caller;
-use crate::server::event::ClientEvent;
 
 /// The approximate size of one write.
 const WRITE_BYTES: usize = 64 << 10;

@@ -4,11 +4,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use raft_net::{Frame, FrameKind};
+use raft_replica::config::Limits;
+use raft_replica::server::caller::Caller;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
-
-use crate::config::Limits;
-use crate::server::caller::Caller;
 
 /// Totals over all clients.
 #[derive(Debug, Default)]
@@ -153,7 +152,8 @@ mod tests {
     fn events_and_the_responses_for_gateways_get_nobody_disconnected() {
         let counts = Arc::new(Counts::default());
         let limits = Limits { max_unread_reply_bytes: 1_000, ..Limits::default() };
-        let gateway = Caller { is_relayed: true, ..Caller::default() };
+        let mut gateway = Caller::default();
+        gateway.is_relayed = true;
 
         for (caller, kind) in [(Caller::default(), FrameKind::Push), (gateway, FrameKind::Response)] {
             let (frames, _queued) = mpsc::channel(3);

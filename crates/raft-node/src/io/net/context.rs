@@ -1,14 +1,14 @@
 //! The context that all incoming connections share.
 
+use raft_replica::config::Limits;
+use raft_replica::server::handshake_rules::SharedView;
 use tokio::sync::mpsc;
 use tokio_util::task::TaskTracker;
 
 use super::client_handle::ClientSlots;
 use super::event::{ClientReport, PeerReport};
 use super::peer_links::PeerLinkRegistry;
-use crate::config::Limits;
 use crate::io::logging::Logger;
-use crate::server::handshake_rules::SharedView;
 
 /// The context that all incoming connections share.
 #[derive(Clone)]

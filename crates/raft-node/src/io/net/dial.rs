@@ -6,16 +6,16 @@ use std::time::Duration;
 use raft_core::NodeId;
 use raft_net::peer::{LinkAnnouncements, LinkConfig, LinkEvent, LinkOptions, LinkSender, Recipient, open_link_through};
 use raft_net::{Announcement, ConnectError, Dialer, Encryption, HandshakeRefusal, Hello, LinkKind, Welcome};
+use raft_replica::messages::peer_frames::MAX_PEER_FRAME_BYTES;
+use raft_replica::replica::PeerEvent;
+use raft_replica::replica::work::may_keep_links;
+use raft_replica::server::handshake_rules::{HandshakeView, SharedView};
 use tokio::sync::mpsc;
 
 use super::event::PeerReport;
 use super::peer_links::PeerLinkRegistry;
 use crate::io::logging::{Logger, Subject};
 use crate::io::os_random::draw_seed;
-use crate::messages::peer_frames::MAX_PEER_FRAME_BYTES;
-use crate::replica::PeerEvent;
-use crate::replica::work::may_keep_links;
-use crate::server::handshake_rules::{HandshakeView, SharedView};
 
 /// How often a joining node asks the addresses it was given.
 const INQUIRE_INTERVAL: Duration = Duration::from_secs(1);

@@ -1,10 +1,11 @@
 //! What the tasks of connections send to the event loop: events for the server, and what the loop needs besides.
 
+use raft_replica::messages::replies::ConnectionId;
+use raft_replica::replica::PeerEvent;
+use raft_replica::server::caller::Caller;
+use raft_replica::server::event::ClientEvent;
+
 use super::client_handle::ClientHandle;
-use crate::messages::replies::ConnectionId;
-use crate::replica::PeerEvent;
-use crate::server::caller::Caller;
-use crate::server::event::ClientEvent;
 
 #[derive(Debug)]
 pub(crate) struct PeerReport {

@@ -5,6 +5,9 @@
 use std::time::Duration;
 
 use raft_net::{AcceptLimits, Announcement, HandshakeRefusal, Hello, Role, Stream};
+use raft_replica::messages::peer_frames::MAX_PEER_FRAME_BYTES;
+use raft_replica::server::caller::Caller;
+use raft_replica::server::handshake_rules::Serves;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio_util::sync::CancellationToken;
 use tracing::debug;
@@ -13,9 +16,6 @@ use super::context::AcceptContext;
 use super::network::Gate;
 use super::{client_connection, peer_connection};
 use crate::io::logging::Subject;
-use crate::messages::peer_frames::MAX_PEER_FRAME_BYTES;
-use crate::server::caller::Caller;
-use crate::server::handshake_rules::Serves;
 
 /// A connection before its native handshake.
 pub(super) struct Arrival {

@@ -5,13 +5,13 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use raft_net::peer::{self, LinkSender};
+use raft_replica::config::{Limits, NodeConfig};
+use raft_replica::observe::metrics::Limit;
 use tokio::sync::Semaphore;
 
 use super::client_connection;
 use super::client_handle::ClientSlots;
-use crate::config::{Limits, NodeConfig};
 use crate::io::threads::log_writer;
-use crate::observe::metrics::Limit;
 
 pub(crate) struct IoLimits {
     configured: Limits,

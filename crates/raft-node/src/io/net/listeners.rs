@@ -2,9 +2,9 @@
 
 use std::net::SocketAddr;
 
-use crate::config::NodeConfig;
-use crate::error::StartError;
-use crate::server::handshake_rules::Serves;
+use raft_replica::config::NodeConfig;
+use raft_replica::error::StartError;
+use raft_replica::server::handshake_rules::Serves;
 
 /// The sockets that a node listens on. Passing in bound sockets ([`Node::start_on`](crate::Node::start_on)) makes all
 /// addresses of a cluster known before its first node starts, so that a test need not guess free ports:

@@ -5,11 +5,11 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use raft_net::{Encryption, HandshakeRefusal, Role, Stream};
+use raft_replica::server::caller::Caller;
+use raft_replica::server::handshake_rules::Serves;
 
 use super::client_handle::ClientSlots;
 use super::deadline::Deadline;
-use crate::server::caller::Caller;
-use crate::server::handshake_rules::Serves;
 
 /// How a node's connections are made ([`Node::start_behind`](crate::Node::start_behind)). The default is plain TCP, which
 /// reaches other hosts only with [`NodeConfig::insecure`](crate::NodeConfig::insecure).

@@ -2,15 +2,15 @@
 
 use raft_core::PeerIdentity;
 use raft_net::{LinkKind, PeerHello, StreamConnection};
+use raft_replica::messages::peer::PeerMessage;
+use raft_replica::messages::peer_frames::MAX_PEER_FRAME_BYTES;
+use raft_replica::replica::PeerEvent;
+use raft_replica::server::handshake_rules;
 
 use super::context::AcceptContext;
 use super::event::PeerReport;
 use super::frame_reader::Reader;
 use crate::io::logging::Subject;
-use crate::messages::peer::PeerMessage;
-use crate::messages::peer_frames::MAX_PEER_FRAME_BYTES;
-use crate::replica::PeerEvent;
-use crate::server::handshake_rules;
 
 pub(super) async fn serve(connection: StreamConnection, hello: &PeerHello, context: &AcceptContext) {
     let Some(from) = handshake_rules::identity_of_dialer(hello) else { return };

@@ -5,11 +5,11 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use raft_net::{Encryption, HandshakeRefusal, MAGIC, Role};
+use raft_replica::error::StartError;
+use raft_replica::server::caller::Caller;
 
 use super::network::{Gate, Incoming, Network, Routed, Router};
 use super::other_hosts;
-use crate::error::StartError;
-use crate::server::caller::Caller;
 
 /// Gives a network that only dials with encryption the other half. Behind a proxy, that is the proxy's task.
 ///
@@ -51,7 +51,11 @@ impl PeerRouter {
         let gate: Gate = Box::new(move |role| match role {
             Role::Peer(_) | Role::Inquiry if is_plaintext => Err(HandshakeRefusal::PeerCertificateRequired),
             Role::Client if is_plaintext => as_plain_client.clone().map(|()| Caller::at(from)),
-            Role::Peer(_) | Role::Inquiry | Role::Client => Ok(Caller { is_encrypted: true, ..Caller::at(from) }),
+            Role::Peer(_) | Role::Inquiry | Role::Client => {
+                let mut caller = Caller::at(from);
+                caller.is_encrypted = true;
+                Ok(caller)
+            }
         });
         Ok(Routed::Native(stream, gate))
     }

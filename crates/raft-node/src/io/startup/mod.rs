@@ -9,6 +9,14 @@ use std::sync::Arc;
 
 use raft_net::Encryption;
 use raft_net::peer::LinkOptions;
+use raft_replica::config::{Limits, NodeConfig};
+use raft_replica::disk::data_dir::{DataDir, LogPlace};
+use raft_replica::error::StartError;
+use raft_replica::machine::StateMachine;
+use raft_replica::replica::Settings;
+use raft_replica::server::Server;
+use raft_replica::server::service::Service;
+use raft_replica::server::start::{Randomness, RecoveredServer};
 use raft_storage::FsDisk;
 use tokio::sync::{mpsc, watch};
 use tokio_util::sync::CancellationToken;
@@ -36,14 +44,6 @@ use super::net::peer_router;
 use super::os_random::{draw, draw_seed};
 use super::remote::Remote;
 use super::threads::Threads;
-use crate::config::{Limits, NodeConfig};
-use crate::disk::data_dir::{DataDir, LogPlace};
-use crate::error::StartError;
-use crate::machine::StateMachine;
-use crate::replica::Settings;
-use crate::server::Server;
-use crate::server::service::Service;
-use crate::server::start::{Randomness, RecoveredServer};
 
 /// How many events a slow subscriber may lag behind before it misses the oldest.
 const EVENTS_KEPT: usize = 256;
@@ -145,7 +145,7 @@ pub(crate) fn start<M: StateMachine, S: Service<M>>(
         return Err(StartError::OpenToPeers);
     }
 
-    let threads = Threads::start(&disk, storage, snapshots, server.replica.machine_mut(), &logger)?;
+    let threads = Threads::start(&disk, storage, snapshots, server.machine_mut(), &logger)?;
     let encryption = match network.peer_encryption {
         Some(encryption) => Some(acceptor.offload(encryption)),
         None if config.insecure => None,

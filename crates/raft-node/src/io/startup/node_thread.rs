@@ -5,19 +5,19 @@ use std::net::TcpListener;
 use std::sync::mpsc::{SyncSender, sync_channel};
 use std::thread::JoinHandle;
 
+use raft_replica::error::{NodeError, StartError};
+use raft_replica::machine::StateMachine;
+use raft_replica::server::handshake_rules::Serves;
+use raft_replica::server::service::Service;
 use tokio::sync::oneshot;
 use tracing::{error, info};
 
-use crate::error::{NodeError, StartError};
 use crate::io::event_loop::EventLoop;
 use crate::io::event_loop::inbox::Inbox;
 use crate::io::logging::targets;
 use crate::io::net::accept::Acceptor;
 use crate::io::net::context::AcceptContext;
 use crate::io::net::handshake::LoopEntry;
-use crate::machine::StateMachine;
-use crate::server::handshake_rules::Serves;
-use crate::server::service::Service;
 
 /// Receives the result of the node's thread.
 pub(crate) type Ended = oneshot::Receiver<Result<(), NodeError>>;

@@ -3,10 +3,11 @@
 
 use std::net::{SocketAddr, TcpListener};
 
-use crate::config::NodeConfig;
-use crate::error::StartError;
+use raft_replica::config::NodeConfig;
+use raft_replica::error::StartError;
+use raft_replica::server::handshake_rules::Serves;
+
 use crate::io::net::listeners::{Further, Listeners, with_port};
-use crate::server::handshake_rules::Serves;
 
 /// The sockets that exist before the node binds its own.
 pub(super) struct Unbound {

@@ -5,10 +5,9 @@ use std::io;
 use std::sync::mpsc::{SyncSender, sync_channel};
 use std::thread::JoinHandle;
 
+use raft_replica::replica::{LogRead, LogReadDone};
 use raft_storage::{Disk, LogReader};
 use tokio::sync::mpsc;
-
-use crate::replica::{LogRead, LogReadDone};
 
 /// Never reached: a replica has at most two reads in progress for each peer, one for its state machine, and a few for copies.
 const MAX_WAITING_READS: usize = 256;

@@ -9,11 +9,11 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
+use raft_replica::disk::jobs::{DiskCompletion, DiskJob};
+use raft_replica::disk::queue::DiskQueue;
 use raft_storage::{Disk, FileCheck, Storage, WriteError};
 use tokio::sync::mpsc;
 
-use crate::disk::jobs::{DiskCompletion, DiskJob};
-use crate::disk::queue::DiskQueue;
 use crate::io::logging::{Logger, Subject};
 
 /// How many jobs may wait for the disk. The protocol stays below this (`Config::max_unsynced_writes`), except for a few

@@ -7,15 +7,14 @@ use std::io;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::thread::JoinHandle;
 
+use raft_replica::disk::jobs::{MachineDone, MachineJob};
+use raft_replica::disk::machine_worker::{MachineWorker, Progress, SnapshotFile};
+use raft_replica::error::NodeError;
+use raft_replica::machine::any_typed::{ReadBack, STACK_BYTES, Task};
+use raft_replica::machine::durable::machine::MachineError;
+use raft_replica::machine::panics::caught;
 use raft_storage::Disk;
 use tokio::sync::mpsc;
-
-use crate::disk::jobs::{MachineDone, MachineJob};
-use crate::disk::machine_worker::{MachineWorker, Progress, SnapshotFile};
-use crate::error::NodeError;
-use crate::machine::any_typed::{ReadBack, STACK_BYTES, Task};
-use crate::machine::durable::machine::MachineError;
-use crate::machine::panics::caught;
 
 /// A replica has at most one snapshot in progress, and one batch, import or loan.
 const MAX_WAITING_JOBS: usize = 2;

@@ -11,17 +11,17 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{SyncSender, TrySendError};
 use std::thread::JoinHandle;
 
+use raft_replica::disk::jobs::{DiskJob, MachineJob, SnapshotJob};
+use raft_replica::disk::machine_worker::MachineWorker;
+use raft_replica::disk::snapshot_worker::SnapshotWorker;
+use raft_replica::error::StartError;
+use raft_replica::machine::StateMachine;
+use raft_replica::replica::{LogRead, LogReadDone};
 use raft_storage::{FsDisk, LogReader, Storage};
 use tokio::sync::mpsc;
 
 use self::log_writer::MAX_WAITING_JOBS;
 use super::logging::{Logger, Subject};
-use crate::disk::jobs::{DiskJob, MachineJob, SnapshotJob};
-use crate::disk::machine_worker::MachineWorker;
-use crate::disk::snapshot_worker::SnapshotWorker;
-use crate::error::StartError;
-use crate::machine::StateMachine;
-use crate::replica::{LogRead, LogReadDone};
 
 /// The running threads. They end when `jobs` is dropped.
 pub(super) struct Threads<M> {

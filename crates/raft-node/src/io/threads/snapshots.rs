@@ -4,13 +4,12 @@ use std::io;
 use std::sync::mpsc::{SyncSender, sync_channel};
 use std::thread::JoinHandle;
 
+use raft_replica::disk::jobs::{SnapshotDone, SnapshotJob};
+use raft_replica::disk::snapshot_worker::SnapshotWorker;
+use raft_replica::error::RestoreFailure;
+use raft_replica::machine::StateMachine;
 use raft_storage::Disk;
 use tokio::sync::mpsc;
-
-use crate::disk::jobs::{SnapshotDone, SnapshotJob};
-use crate::disk::snapshot_worker::SnapshotWorker;
-use crate::error::RestoreFailure;
-use crate::machine::StateMachine;
 
 /// How many jobs may wait. A snapshot being written needs sixteen, each peer one.
 const MAX_WAITING_JOBS: usize = 256;

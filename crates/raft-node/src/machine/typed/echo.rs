@@ -2,13 +2,13 @@
 //!
 //! That version decodes the command and encodes it again. If this *echo* means the same to the later version, nothing was lost.
 
+use raft_replica::machine::field_sums::FieldSums;
+use raft_replica::machine::panics::caught;
+use raft_replica::machine::unchecked::{Unchecked, in_words};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::{format, state_hash};
-use crate::machine::field_sums::FieldSums;
-use crate::machine::panics::caught;
-use crate::machine::unchecked::{Unchecked, in_words};
 
 /// Some types are encoded differently each time, such as a `HashMap` within a text. So a difference counts only if it is the same
 /// for so many decodings of both sides. For a map of two entries, the chance of that is one in two thousand million.

@@ -1,6 +1,6 @@
 //! The errors of typed commands.
 
-use crate::messages::answer::Failure;
+use raft_replica::messages::answer::Failure;
 
 /// Why a call has no reply.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

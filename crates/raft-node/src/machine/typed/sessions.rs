@@ -7,9 +7,10 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use raft_core::{ClusterTime, LogIndex};
+use raft_replica::machine::envelope::{Request, SessionId};
 use serde::{Deserialize, Serialize};
 
-use super::format::{EncodedReply, Outcome, Request, SessionId};
+use super::format::{EncodedReply, Outcome};
 
 /// How long a session stays after its last request.
 const WINDOW_SECONDS: u64 = 600;

@@ -1,8 +1,11 @@
 //! The commands of a typed machine as [`Handle::call`](crate::Handle::call) proposes them, for a caller that has no handle.
 
 use bytes::Bytes;
+use raft_replica::machine::envelope;
+use raft_replica::machine::envelope::{Envelope, Request, SessionId};
 
-use crate::machine::typed::format::{self, Envelope, Outcome, Request, SessionId};
+use crate::machine::typed::format;
+use crate::machine::typed::format::Outcome;
 use crate::machine::typed::{App, CallError, encode_checked};
 
 /// A session whose calls are answered in batches.
@@ -22,7 +25,7 @@ impl Calls {
     /// The session that the reply to [`Self::opening`] names.
     #[must_use]
     pub fn opened(reply: &[u8]) -> Option<Self> {
-        let (Outcome::Opened(session), _) = format::split(reply)? else { return None };
+        let (Outcome::Opened(session), _) = envelope::split(reply)? else { return None };
         Some(Self { session, sequence: 1 })
     }
 
@@ -47,6 +50,6 @@ impl Calls {
     /// Whether a reply says that its command was applied.
     #[must_use]
     pub fn is_applied(reply: &[u8]) -> bool {
-        matches!(format::split(reply), Some((Outcome::Applied, _)))
+        matches!(envelope::split(reply), Some((Outcome::Applied, _)))
     }
 }

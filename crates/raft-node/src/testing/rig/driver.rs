@@ -1,12 +1,12 @@
 //! The rig as a driver: it gives the servers their events, and queues their work for later steps.
 
 use raft_core::{Instant, NodeId};
+use raft_replica::replica::Request;
+use raft_replica::replica::work::{Next, Search, Work};
+use raft_replica::server::event::Event;
+use raft_replica::server::waiter::Waiter;
 
 use super::{EventOf, Program, Rig, Site, WaiterOf};
-use crate::replica::Request;
-use crate::replica::work::{Next, Search, Work};
-use crate::server::event::Event;
-use crate::server::waiter::Waiter;
 
 impl<P: Program> Rig<P> {
     /// Gives a running server an event. Those that come before the next [`Rig::flush`] are one batch.

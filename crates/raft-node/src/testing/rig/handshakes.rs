@@ -2,10 +2,10 @@
 
 use raft_core::NodeId;
 use raft_net::{Announcement, HandshakeRefusal, Hello, LinkKind, Welcome};
+use raft_replica::replica::{Inquiry, PeerEvent};
+use raft_replica::server::handshake_rules::{HandshakeView, Serves};
 
 use super::{Program, Rig, address_of};
-use crate::replica::{Inquiry, PeerEvent};
-use crate::server::handshake_rules::{HandshakeView, Serves};
 
 /// Each server has one address for all.
 const SERVES: Serves = Serves { clients: true, peers: true };

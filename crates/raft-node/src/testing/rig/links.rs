@@ -9,12 +9,12 @@ use bytes::BytesMut;
 use raft_core::{Instant, NodeId, PeerIdentity};
 use raft_net::peer::SendError;
 use raft_net::{FrameCodec, LinkKind};
+use raft_replica::messages::peer::PeerMessage;
+use raft_replica::messages::peer_frames::MAX_PEER_FRAME_BYTES;
+use raft_replica::replica::PeerEvent;
 use tokio_util::codec::{Decoder, Encoder};
 
 use super::{Program, Rig};
-use crate::messages::peer::PeerMessage;
-use crate::messages::peer_frames::MAX_PEER_FRAME_BYTES;
-use crate::replica::PeerEvent;
 
 const KINDS: [LinkKind; 2] = [LinkKind::Control, LinkKind::Bulk];
 

@@ -17,6 +17,22 @@ use std::time::Duration;
 
 use raft_core::{Instant, NodeId, PeerIdentity};
 use raft_net::Frame;
+use raft_replica::config::NodeConfig;
+use raft_replica::disk::data_dir::LogPlace;
+use raft_replica::disk::jobs::{DiskCompletion, DiskJob, MachineDone, MachineJob, SnapshotDone, SnapshotJob};
+use raft_replica::disk::machine_worker::SnapshotFile;
+use raft_replica::disk::queue::DiskQueue;
+use raft_replica::disk::snapshot_worker::SnapshotWorker;
+use raft_replica::error::NodeError;
+use raft_replica::machine::StateMachine;
+use raft_replica::messages::replies::ConnectionId;
+use raft_replica::observe::event::NodeEvent;
+use raft_replica::replica::work::Work;
+use raft_replica::replica::{LogRead, Replica, Settings};
+use raft_replica::server::Server;
+use raft_replica::server::event::Event;
+use raft_replica::server::service::Service;
+use raft_replica::server::waiter::Waiter;
 use raft_storage::{MIN_SEGMENT_BYTES, MemDisk, Storage};
 
 pub use self::calls::Calls;
@@ -25,22 +41,6 @@ pub use self::probe::Probe;
 pub use self::steps::Step;
 use super::host::Host;
 pub use super::recording::Recording;
-use crate::config::NodeConfig;
-use crate::disk::data_dir::LogPlace;
-use crate::disk::jobs::{DiskCompletion, DiskJob, MachineDone, MachineJob, SnapshotDone, SnapshotJob};
-use crate::disk::machine_worker::SnapshotFile;
-use crate::disk::queue::DiskQueue;
-use crate::disk::snapshot_worker::SnapshotWorker;
-use crate::error::NodeError;
-use crate::machine::StateMachine;
-use crate::messages::replies::ConnectionId;
-use crate::observe::event::NodeEvent;
-use crate::replica::work::Work;
-use crate::replica::{LogRead, Replica, Settings};
-use crate::server::Server;
-use crate::server::event::Event;
-use crate::server::service::Service;
-use crate::server::waiter::Waiter;
 
 /// What runs on the servers of a rig, and observes them.
 pub trait Program: Sized {

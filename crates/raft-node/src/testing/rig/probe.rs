@@ -2,12 +2,11 @@
 
 use raft_core::Instant;
 use raft_net::Frame;
-
-use crate::machine::StateMachine;
-use crate::messages::answer::Answer;
-use crate::messages::replies::{ConnectionId, Replies};
-use crate::server::access::Access;
-use crate::server::service::Service;
+use raft_replica::machine::StateMachine;
+use raft_replica::messages::answer::Answer;
+use raft_replica::messages::replies::{ConnectionId, Replies};
+use raft_replica::server::access::Access;
+use raft_replica::server::service::Service;
 
 /// Collects answers. Requests are made with [`Rig::request`](super::Rig::request) and a number.
 #[derive(Debug, Default)]

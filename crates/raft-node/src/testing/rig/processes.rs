@@ -4,16 +4,16 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use raft_core::{NodeId, PeerIdentity};
+use raft_replica::config::NodeConfig;
+use raft_replica::disk::data_dir::DataDir;
+use raft_replica::disk::queue::DiskQueue;
+use raft_replica::error::{NodeError, StartError};
+use raft_replica::replica::Settings;
+use raft_replica::server::Server;
+use raft_replica::server::start::{Randomness, RecoveredServer};
 use raft_storage::{MemDisk, RandomSource};
 
 use super::{Program, Rig, Running, address_of};
-use crate::config::NodeConfig;
-use crate::disk::data_dir::DataDir;
-use crate::disk::queue::DiskQueue;
-use crate::error::{NodeError, StartError};
-use crate::replica::Settings;
-use crate::server::Server;
-use crate::server::start::{Randomness, RecoveredServer};
 
 impl<P: Program> Rig<P> {
     /// Starts a server on its disk.

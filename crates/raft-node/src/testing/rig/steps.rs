@@ -3,15 +3,15 @@
 use std::time::Duration;
 
 use raft_core::{Instant, NodeId};
+use raft_replica::disk::jobs::{MachineDone, MachineJob};
+use raft_replica::disk::machine_worker::{MachineWorker, Progress};
+use raft_replica::error::NodeError;
+use raft_replica::machine::StateMachine;
+use raft_replica::replica::Completion;
+use raft_replica::server::event::Event;
 use raft_storage::{FileCheck, LogReader, WriteError};
 
 use super::{Link, Program, Rig};
-use crate::disk::jobs::{MachineDone, MachineJob};
-use crate::disk::machine_worker::{MachineWorker, Progress};
-use crate::error::NodeError;
-use crate::machine::StateMachine;
-use crate::replica::Completion;
-use crate::server::event::Event;
 
 /// So many steps at one instant are a loop.
 const MAX_STEPS_AT_ONCE: usize = 1_000_000;

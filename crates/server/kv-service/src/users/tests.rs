@@ -14,8 +14,14 @@ use kv_store::ops::OpRequest;
 use kv_store::{ClientId, Command, Principal, Query, Revision, Stamp};
 use raft_core::{ClusterId, Configuration, Member, NodeId};
 use raft_net::{Frame, FrameKind};
-use raft_node::driver::{ClientEvent, Completion, DataDir, Event, LogPlace, Next, Settings};
-use raft_node::{Caller, ConnectionId, DiskQueue, NodeConfig, Randomness, RecoveredServer, Server, StateMachine};
+use raft_node::{Caller, ConnectionId, NodeConfig, StateMachine};
+use raft_replica::disk::data_dir::{DataDir, LogPlace};
+use raft_replica::disk::queue::DiskQueue;
+use raft_replica::replica::work::Next;
+use raft_replica::replica::{Completion, Settings};
+use raft_replica::server::Server;
+use raft_replica::server::event::{ClientEvent, Event};
+use raft_replica::server::start::{Randomness, RecoveredServer};
 use raft_storage::{Formation, MemDisk, Options, Storage};
 
 use super::*;

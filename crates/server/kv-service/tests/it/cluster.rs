@@ -6,10 +6,10 @@ use kv_store::api::{Request, RequestBody};
 use kv_store::{ClientId, Command, Principal, SessionHeader, Stamp};
 use raft_core::NodeId;
 use raft_net::{Frame, FrameKind};
-use raft_node::driver::{ClientEvent, Event};
 use raft_node::testing::Host;
 use raft_node::testing::rig::{Program, Rig};
 use raft_node::{ConnectionId, NodeConfig};
+use raft_replica::server::event::{ClientEvent, Event};
 
 pub(crate) type Cluster = Rig<Database>;
 

@@ -7,8 +7,8 @@ use kv_store::Revision;
 use kv_store::api::{Push, PushBody, RequestBody, WatchEvent, WatchTarget};
 use raft_core::NodeId;
 use raft_net::FrameKind;
-use raft_node::driver::{ClientEvent, Event};
 use raft_node::{ConnectionId, NodeConfig};
+use raft_replica::server::event::{ClientEvent, Event};
 
 use crate::cluster::{Cluster, formed, revision, send, write};
 

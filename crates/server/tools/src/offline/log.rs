@@ -14,7 +14,7 @@ use std::io::{self, Write};
 use bytes::Bytes;
 use kv_store::protocol::{EntryText, Quoted, Shortened};
 use raft_core::{Configuration, Entry, LogIndex, Payload};
-use raft_node::driver::typed_command_words;
+use raft_node::machines::typed_command_words;
 use redis_state::layout::full_name;
 use redis_state::names::{Action, MAX_NAME_BYTES, PartReader, Subject};
 

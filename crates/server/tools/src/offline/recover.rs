@@ -17,7 +17,8 @@ use std::path::{Path, PathBuf};
 use kv_service::KvMachine;
 use kv_store::FEATURE_LEVEL;
 use raft_core::{ClusterId, Configuration, Entry, LogIndex, LogPosition, NodeId, Payload, Snapshot, Term};
-use raft_node::{RestoreFailure, StateMachine, restore_machine};
+use raft_node::{RestoreFailure, StateMachine};
+use raft_replica::disk::snapshot_worker::restore_machine;
 use raft_storage::{FsDisk, Snapshots, Survey, survey_from};
 
 use self::merge::{Base, MergedLog, merge};

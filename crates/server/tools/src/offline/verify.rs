@@ -15,7 +15,7 @@ use kv_service::MachineCheck;
 use kv_store::SnapshotSummary;
 use kv_store::protocol::Quoted;
 use raft_core::LogPosition;
-use raft_node::check_covered;
+use raft_replica::machine::check_covered;
 use raft_storage::{Corruption, FsDisk, OpenError, SnapshotError, Snapshots, Verified, VerifiedLog, verify};
 use redis_state::usage::Summary;
 

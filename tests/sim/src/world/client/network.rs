@@ -8,8 +8,8 @@ use kv_store::Refusal;
 use kv_store::api::{self, RequestBody, RequestErrorKind, Response, ResponseBody};
 use kv_store::ops::OpRequest;
 use raft_net::{Frame, FrameKind};
-use raft_node::driver::ClientEvent;
 use raft_node::{ConnectionId, Serves};
+use raft_replica::server::event::ClientEvent;
 
 use super::{Operation, Visit, Waits};
 use crate::checkers::Violation;

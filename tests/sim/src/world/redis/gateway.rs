@@ -11,7 +11,7 @@ use bytes::Bytes;
 use kv_service::RedisLease;
 use raft_core::{Raft, Term};
 use raft_node::Failure;
-use raft_node::testing::guards::Circumstance;
+use raft_replica::guards::Circumstance;
 use redis_engine::{
     Cause, ClientEvent, ClientId, Closures, Contact, Dispatch, Event, Executor, Reason, Request, Round, Settings, Setup,
 };

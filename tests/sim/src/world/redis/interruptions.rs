@@ -4,7 +4,7 @@
 
 use std::fmt::Display;
 
-use raft_node::testing::guards::{Circumstance, Guard};
+use raft_replica::guards::{Circumstance, Guard};
 
 use super::Redis;
 use crate::scenario::FaultKind;

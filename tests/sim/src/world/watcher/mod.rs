@@ -12,8 +12,8 @@ use kv_store::auth::ROOT;
 use kv_store::ops::{KeyChange, OpRequest, WatchPush};
 use kv_store::{Keys, Revision};
 use raft_net::{Frame, FrameKind, Hello, PROTOCOL_VERSIONS, Role};
-use raft_node::driver::ClientEvent;
 use raft_node::{ConnectionId, Serves};
+use raft_replica::server::event::ClientEvent;
 
 use super::{Event, Owner, World};
 use crate::checkers::pins::{Promise, StoreId};

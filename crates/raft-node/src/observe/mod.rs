@@ -1,7 +1,0 @@
-//! What a node shows of itself: events for its log, counters, metrics and recordings. No decision depends on them.
-
-pub(crate) mod counters;
-pub(crate) mod event;
-pub mod metrics;
-pub(crate) mod recorder;
-pub(crate) mod trouble;
