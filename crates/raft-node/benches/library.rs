@@ -14,6 +14,8 @@ use std::process::{Command as Process, Stdio};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use raft_node::network::Network;
+use raft_node::service::NoClients;
 use raft_node::{
     App, ClusterTime, Committed, Durable, Handle, LogIndex, Node, NodeConfig, RestoreError, Small, SmallMachine,
     StateMachine, Typed,
@@ -98,8 +100,10 @@ async fn rate<M: StateMachine, F: Future<Output = bool> + Send + 'static>(
     let (directory, sockets) = (directory(), [(); 3].map(|()| TcpListener::bind("127.0.0.1:0").unwrap()));
     let addresses = sockets.each_ref().map(|socket| socket.local_addr().unwrap());
     let config = |id| NodeConfig::member(id, &addresses, directory.path().join(id.to_string())).unwrap();
-    let nodes: Vec<_> =
-        (1..).zip(sockets).map(|(id, socket)| Node::start_on(socket, config(id), new_machine()).unwrap()).collect();
+    let nodes: Vec<_> = (1..)
+        .zip(sockets)
+        .map(|(id, socket)| Node::start_behind(Network::bound(socket), config(id), new_machine(), NoClients).unwrap())
+        .collect();
     let leader = nodes[nodes[0].handle().wait_for_leader().await.unwrap().as_u64() as usize - 1].handle();
 
     let run = Duration::from_millis(share(RUN_MS));

@@ -124,6 +124,9 @@ pub mod machines {
     pub use raft_replica::machine::RestoreError;
     pub use raft_replica::machine::durable::machine::{MachineError, Mark};
     pub use raft_replica::machine::feature_levels::FeatureLevels;
+    pub use raft_replica::machine::kind::Kind;
+    pub use raft_replica::machine::label::{Class, Label};
+    pub use raft_replica::machine::tuning::Tuning;
     pub use raft_replica::messages::answer::MAX_COMMAND_BYTES;
 }
 

@@ -23,7 +23,7 @@ mod time;
 
 use std::sync::Arc;
 
-use kv_service::ClientService;
+use kv_service::ServiceSettings;
 
 use self::admission::Refusal;
 pub(crate) use self::cluster::{Cluster, NodeHandle};
@@ -63,10 +63,12 @@ impl Clients {
         (Self { registry: Arc::default(), cluster, local, passwords, logged, time, listed }, arrivals)
     }
 
-    /// Lets the node's service log slow requests, list these connections, and publish its cluster here.
-    pub(crate) fn join(&self, service: ClientService) -> ClientService {
-        let service = service.with_slow_log(self.logged.slow_threshold);
-        service.with_foreign_clients(Arc::clone(&self.registry) as _).with_observer(self.cluster.publisher())
+    /// Lets the node's service log its requests like these, list these connections, and publish its cluster here.
+    pub(crate) fn join(&self, service: &mut ServiceSettings) {
+        service.audit_log = self.logged.audit_log;
+        service.slow_threshold = self.logged.slow_threshold;
+        service.foreign_clients = Some(Arc::clone(&self.registry) as _);
+        service.observers.push(self.cluster.publisher());
     }
 
     /// Serves from now on with this node, which clients reach at `address`.

@@ -20,7 +20,7 @@ mod view;
 use std::sync::Arc;
 
 use futures_util::future::join_all;
-use kv_service::ClientService;
+use kv_service::ServiceSettings;
 use kv_service::latencies::Latencies;
 use raft_node::metrics::Limit;
 
@@ -81,8 +81,8 @@ impl Gateways {
     }
 
     /// Lets the gateways follow the node of this service.
-    pub(crate) fn join(&self, service: ClientService) -> ClientService {
-        self.all().filter_map(Gateway::observer).fold(service, ClientService::with_observer)
+    pub(crate) fn join(&self, service: &mut ServiceSettings) {
+        service.observers.extend(self.all().filter_map(Gateway::observer));
     }
 
     /// What the router passes connections to.

@@ -1,7 +1,8 @@
 //! Starts only the Raft node of a server, for a program that needs its handle.
 
-use kv_service::{ClientService, KvMachine, ServiceLimits};
-use raft_node::{Listeners, Node, NodeConfig, StartError};
+use kv_service::{KvMachine, ServiceLimits, ServiceSettings};
+use raft_node::network::Network;
+use raft_node::{Listeners, NodeConfig, StartError};
 
 use crate::server::{Database, start_node};
 
@@ -13,9 +14,7 @@ use crate::server::{Database, start_node};
 /// # Errors
 /// If the data directory, an address or a setting cannot be used.
 pub fn start(config: NodeConfig, limits: ServiceLimits) -> Result<Database, StartError> {
-    start_node(config, ClientService::new(limits), |config, service| {
-        Node::start_with_service(config, KvMachine::new(), service)
-    })
+    start_node(Network::default(), config, KvMachine::new(), ServiceSettings { limits, ..ServiceSettings::default() })
 }
 
 /// Like [`start`], on sockets that are bound already, so that all addresses of a cluster are known before its first node
@@ -30,7 +29,10 @@ pub fn start_on(
     config: NodeConfig,
     limits: ServiceLimits,
 ) -> Result<Database, StartError> {
-    start_node(config, ClientService::new(limits), |config, service| {
-        Node::start_with_service_on(listeners, config, KvMachine::new(), service)
-    })
+    start_node(
+        Network::bound(listeners),
+        config,
+        KvMachine::new(),
+        ServiceSettings { limits, ..ServiceSettings::default() },
+    )
 }

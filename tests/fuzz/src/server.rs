@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use kv_service::{ClientService, KvMachine, ServiceLimits};
+use kv_service::{ClientService, KvMachine, ServiceSettings};
 use raft_core::{ClusterId, Configuration, DiskId, Incarnation, Instant, Member, NodeId};
 use raft_net::{Frame, LinkKind};
 use raft_node::testing::Host;
@@ -41,7 +41,7 @@ impl Program for Sent {
     type Service = ClientService;
 
     fn launch(&mut self, _: NodeId, _: &Host) -> (KvMachine, ClientService) {
-        (KvMachine::new(), ClientService::new(ServiceLimits::default()))
+        (KvMachine::new(), ClientService::new(ServiceSettings::default()))
     }
 
     fn handle_work(&mut self, _: Instant, _: &mut ServerOf<Self>, work: &Work<KvMachine>) {

@@ -1,7 +1,6 @@
 //! From an HTTP request to the handler of its method.
 
 use std::error::Error;
-use std::path::PathBuf;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,14 +12,14 @@ use hyper::body::{Body, Frame};
 use hyper::header::{ALLOW, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::{Response, StatusCode};
-use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
 use crate::memory::{Account, Pool};
-use crate::meter::{Meter, Observer};
+use crate::meter::Meter;
 use crate::node::{Caller, Connect, Identity, LocalNode, Origin};
 use crate::reading::long::WithReads;
 use crate::serve::{Answer, Call, auth, election, health, kv, lease, maintenance, members, snapshot, watch};
+use crate::settings::Settings;
 use crate::translate::auth::names_a_user;
 use crate::translate::errors;
 use crate::transport::{Encoding, RequestBody, RequestStream, ResponseBody, Sink, is_grpc};
@@ -32,7 +31,6 @@ const FAILURE_PAUSE: Duration = Duration::from_millis(250);
 pub struct Gateway {
     node: Arc<LocalNode>,
     pool: Arc<Pool>,
-    observer: Option<Arc<dyn Observer>>,
 }
 
 /// What the calls on one HTTP connection share: their [`Caller`], and their budget of memory.
@@ -50,57 +48,11 @@ pub fn is_call(request: &Parts) -> bool {
 
 impl Gateway {
     /// A gateway to the node that `connect` leads to.
-    pub fn new(connect: Connect) -> Self {
-        Self::with_stream_slots(connect, Arc::new(Semaphore::new(Semaphore::MAX_PERMITS)))
+    pub fn new(connect: Connect, settings: Settings) -> Self {
+        Self { pool: Arc::new(Pool::new(settings.max_bytes)), node: LocalNode::new(connect, settings) }
     }
 
-    /// The same, where each call that waits for events takes one of `slots`. For `raftd`, and not covered by the promise of
-    /// compatibility.
-    #[doc(hidden)]
-    pub fn with_stream_slots(connect: Connect, slots: Arc<Semaphore>) -> Self {
-        Self { node: LocalNode::new(connect, slots), pool: Arc::default(), observer: None }
-    }
-
-    /// The same gateway, whose calls together may hold this much memory. For `raftd` too.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_max_bytes(self, max_bytes: usize) -> Self {
-        Self { pool: Arc::new(Pool::new(max_bytes)), ..self }
-    }
-
-    /// The same gateway, which prepares snapshots in `directory`, and reports its calls to `observer`. For `raftd` too.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn serving(self, directory: PathBuf, observer: Option<Arc<dyn Observer>>) -> Self {
-        self.node.spool.get_or_init(|| directory);
-        Self { observer, ..self }
-    }
-
-    /// The same gateway with etcd's `--max-txn-ops`. For `raftd` too.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_max_txn_operations(self, max_operations: usize) -> Self {
-        self.node.max_txn_operations.get_or_init(|| max_operations);
-        self
-    }
-
-    /// The same gateway, for a node with this minimum election timeout. For `raftd` too.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_election_timeout(self, minimum: Duration) -> Self {
-        self.node.election_timeout.get_or_init(|| minimum);
-        self
-    }
-
-    /// The same gateway, which accepts passwords and tokens without TLS. For `raftd` too.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_plaintext_passwords(self) -> Self {
-        self.node.allows_plaintext.get_or_init(|| ());
-        self
-    }
-
-    /// Starts the thread for snapshots now, instead of at the first one. For `raftd` too.
+    /// Starts the thread for snapshots now, instead of at the first one.
     #[doc(hidden)]
     pub fn start_thread(&self) -> std::io::Result<()> {
         self.node.export_thread.start()
@@ -126,8 +78,8 @@ impl Gateway {
             response.headers_mut().insert(ALLOW, HeaderValue::from_static("POST"));
             return response;
         }
-        let meter = self.observer.as_ref().and_then(|observer| Some(Meter::start(observer, method_of(request).ok()?)));
-        let observer = self.observer.clone();
+        let observer = self.node.settings.observer.clone();
+        let meter = observer.as_ref().and_then(|observer| Some(Meter::start(observer, method_of(request).ok()?)));
         let count = move |frame: &Frame<Bytes>| {
             observer.iter().for_each(|to| to.received(frame.data_ref().map_or(0, Bytes::len)))
         };

@@ -33,6 +33,7 @@ mod meter;
 mod node;
 mod reading;
 mod serve;
+mod settings;
 #[doc(hidden)]
 pub mod snapshot;
 pub mod translate;
@@ -47,6 +48,7 @@ pub use memory::{MAX_CONNECTION_BYTES, MAX_NODE_BYTES, max_connection_bytes};
 #[doc(hidden)]
 pub use meter::{Ending, Observer};
 pub use node::{Caller, Connect};
+pub use settings::Settings;
 #[doc(hidden)]
 pub use translate::members::member_id;
 #[doc(hidden)]

@@ -2,8 +2,7 @@
 
 use std::collections::HashMap;
 use std::net::SocketAddr;
-use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::ThreadId;
 use std::time::Duration;
 
@@ -16,6 +15,7 @@ use tokio::time::Instant;
 
 use crate::allowance::{Allowance, Total};
 use crate::reading::remainders::Remainders;
+use crate::settings::Settings;
 use crate::translate::{auth, errors, number};
 
 /// How long the status is used before the node is asked again.
@@ -90,7 +90,7 @@ pub(crate) struct NodeView {
 /// The raftd node in this process, as the gateway reaches it: through native clients.
 pub(crate) struct LocalNode {
     connect: Connect,
-    stream_slots: Arc<Semaphore>,
+    pub(crate) settings: Settings,
     opening: Semaphore,
     renewing: Arc<Total>,
     writing: Arc<Total>,
@@ -102,14 +102,6 @@ pub(crate) struct LocalNode {
     /// Held while the node is asked, so that many calls share one request.
     asking: tokio::sync::Mutex<()>,
     remainders: Mutex<Remainders>,
-    /// Where a snapshot is prepared, if not among the system's temporary files.
-    pub(crate) spool: OnceLock<PathBuf>,
-    /// The most operations in one list of a transaction, if not etcd's default.
-    pub(crate) max_txn_operations: OnceLock<usize>,
-    /// The node's minimum election timeout.
-    pub(crate) election_timeout: OnceLock<Duration>,
-    /// Set if the operator trusts the network with passwords.
-    pub(crate) allows_plaintext: OnceLock<()>,
     /// Held while a snapshot is prepared and sent.
     pub(crate) exporting: tokio::sync::Mutex<()>,
     /// Writes and reads the file of a snapshot.
@@ -117,10 +109,10 @@ pub(crate) struct LocalNode {
 }
 
 impl LocalNode {
-    pub(crate) fn new(connect: Connect, stream_slots: Arc<Semaphore>) -> Arc<Self> {
+    pub(crate) fn new(connect: Connect, settings: Settings) -> Arc<Self> {
         Arc::new(Self {
             connect,
-            stream_slots,
+            settings,
             opening: Semaphore::new(MAX_OPENING),
             renewing: Total::new(MAX_RENEWING),
             writing: Total::new(MAX_WRITING_BYTES),
@@ -129,10 +121,6 @@ impl LocalNode {
             view: Mutex::default(),
             asking: tokio::sync::Mutex::default(),
             remainders: Mutex::default(),
-            spool: OnceLock::new(),
-            max_txn_operations: OnceLock::new(),
-            election_timeout: OnceLock::new(),
-            allows_plaintext: OnceLock::new(),
             exporting: tokio::sync::Mutex::default(),
             export_thread: Workers::new("raftd-export", 1),
         })
@@ -140,13 +128,13 @@ impl LocalNode {
 
     /// What the limits for waiting on other nodes follow from: the node's election timeout, or etcd's if that is longer.
     pub(crate) fn patience(&self) -> Duration {
-        ETCD_ELECTION_TIMEOUT.max(self.election_timeout.get().copied().unwrap_or_default())
+        ETCD_ELECTION_TIMEOUT.max(self.settings.election_timeout)
     }
 
     /// Whether a caller may send a password or a token.
     pub(crate) fn takes_secrets_from(&self, caller: &Caller) -> bool {
         let is_local = caller.address.is_none_or(|address| address.ip().to_canonical().is_loopback());
-        caller.is_encrypted || is_local || self.allows_plaintext.get().is_some()
+        caller.is_encrypted || is_local || self.settings.allows_plaintext_passwords
     }
 
     /// The counts that are known for the next pages of lists.
@@ -191,7 +179,7 @@ impl LocalNode {
 
     /// Room for one more call that waits for events. Each has a connection to the node.
     pub(crate) fn stream_slot(&self) -> Result<OwnedSemaphorePermit, Status> {
-        Arc::clone(&self.stream_slots).try_acquire_owned().map_err(|_| errors::TOO_MANY_STREAMS)
+        Arc::clone(&self.settings.stream_slots).try_acquire_owned().map_err(|_| errors::TOO_MANY_STREAMS)
     }
 
     /// Waits until one more stream may connect to the node.

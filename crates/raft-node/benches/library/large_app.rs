@@ -4,6 +4,8 @@ use std::collections::HashMap;
 use std::net::TcpListener;
 use std::time::{Duration, Instant};
 
+use raft_node::network::Network;
+use raft_node::service::NoClients;
 use raft_node::{App, Committed, Handle, Node, NodeConfig, Typed};
 use serde::{Deserialize, Serialize};
 
@@ -59,7 +61,8 @@ async fn measure_cluster(count: usize, orders: u64) {
     let at_rest = memory_mb("VmRSS:");
 
     let config = |id| NodeConfig::member(id, &addresses, directory.path().join(id.to_string())).unwrap();
-    let start = |((id, socket), machine)| Node::start_on(socket, config(id), machine).unwrap();
+    let start =
+        |((id, socket), machine)| Node::start_behind(Network::bound(socket), config(id), machine, NoClients).unwrap();
     let nodes: Vec<_> = (1..).zip(sockets).zip(machines).map(start).collect();
     let leader = nodes[nodes[0].handle().wait_for_leader().await.unwrap().as_u64() as usize - 1].handle();
     let status = async || leader.status().await.unwrap();

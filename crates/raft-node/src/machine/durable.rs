@@ -8,6 +8,7 @@ use raft_core::{ClusterTime, LogIndex};
 use raft_replica::machine::durable::machine::{DurableMachine, MachineError, SharedMachine};
 use raft_replica::machine::durable::snapshot::EXPORT_MAGIC;
 use raft_replica::machine::feature_levels::FeatureLevels;
+use raft_replica::machine::kind::Kind;
 use raft_replica::machine::{RestoreError, StateMachine};
 use raft_replica::messages::answer::Failure;
 
@@ -58,9 +59,7 @@ impl<D: DurableMachine> StateMachine for Durable<D> {
     type Snapshot = ();
     type Reply = Bytes;
 
-    fn durable(&self) -> Option<SharedMachine> {
-        Some(self.machine.clone())
-    }
+    const KIND: Kind<Self> = Kind::Durable(|durable| durable.machine.clone());
 
     fn feature_levels(&self) -> FeatureLevels {
         self.levels
@@ -71,9 +70,9 @@ impl<D: DurableMachine> StateMachine for Durable<D> {
         0
     }
 
-    fn check(chunks: &mut dyn Iterator<Item = Bytes>) -> Result<(), RestoreError> {
+    fn check(chunks: &mut dyn Iterator<Item = Bytes>) -> Result<Option<LogIndex>, RestoreError> {
         match chunks.next() {
-            Some(first) if first == EXPORT_MAGIC => Ok(()),
+            Some(first) if first == EXPORT_MAGIC => Ok(None),
             Some(_) => Err(RestoreError::unreadable("it is not from a durable machine")),
             None => Err(RestoreError { reason: "it has no data".to_owned(), is_damage: true }),
         }

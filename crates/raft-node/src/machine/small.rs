@@ -3,6 +3,7 @@
 use bytes::{Bytes, BytesMut};
 use raft_core::{ClusterTime, LogIndex};
 use raft_replica::machine::feature_levels::FeatureLevels;
+use raft_replica::machine::kind::Kind;
 use raft_replica::machine::{RestoreError, StateMachine};
 
 /// A state machine whose whole state can be encoded quickly; see [`Small`].
@@ -49,6 +50,8 @@ impl<M: SmallMachine> StateMachine for Small<M> {
     type Snapshot = Bytes;
     type Reply = Bytes;
 
+    const KIND: Kind<Self> = Kind::Small;
+
     fn apply(&mut self, index: LogIndex, stamp: ClusterTime, command: &Bytes) -> Bytes {
         self.0.apply(index, stamp, command)
     }
@@ -73,10 +76,6 @@ impl<M: SmallMachine> StateMachine for Small<M> {
         self.0.raise_feature_level(level);
     }
 
-    fn has_small_snapshots() -> bool {
-        true
-    }
-
     fn begin_snapshot(&mut self) -> Bytes {
         self.0.encode()
     }
@@ -90,9 +89,5 @@ impl<M: SmallMachine> StateMachine for Small<M> {
         let mut state = BytesMut::new();
         chunks.for_each(|chunk| state.extend_from_slice(&chunk));
         M::decode(&state).map(Self)
-    }
-
-    fn check_applied_index(chunks: &mut dyn Iterator<Item = Bytes>) -> Result<Option<LogIndex>, RestoreError> {
-        Self::restore(chunks).map(|machine| machine.applied_index())
     }
 }

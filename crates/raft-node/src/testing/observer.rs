@@ -1,5 +1,6 @@
 //! Watches the nodes of a test cluster: passes what they commit to the oracle, and checks what they do against it.
 
+use raft_replica::machine::kind::durable_of;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -153,7 +154,7 @@ impl<M: StateMachine> Observer<M> {
     /// Checks that a durable machine has the state that its mark names.
     fn check_resumed(&mut self, server: &mut ServerOf<Self>) -> Result<(), Finding> {
         let replica = server.replica();
-        let Some(durable) = replica.machine().durable() else { return Ok(()) };
+        let Some(durable) = durable_of(replica.machine()) else { return Ok(()) };
         let mark = durable.with(|machine| machine.stored_mark());
         let mark = mark.map_err(|error| ViolationKind::Failure.finding(format!("`mark` has failed: {error}")))?;
         let (id, index) = (replica.id(), mark.map_or(LogIndex(0), |mark| mark.last.index));

@@ -2,10 +2,13 @@
 
 use bytes::Bytes;
 use raft_core::{Entry, Payload};
+use raft_replica::machine::any_typed::Need;
 use raft_replica::machine::committed::Committed;
 use raft_replica::machine::durable::machine::{Export, MachineError, Mark, SharedMachine};
 use raft_replica::machine::durable::snapshot::{export_chunks, import_chunks};
-use raft_replica::machine::{Need, StateMachine, check_covered, replace_by_restored};
+use raft_replica::machine::kind::{durable_of, need_of, typed_of};
+use raft_replica::machine::tuning::Tuning;
+use raft_replica::machine::{StateMachine, check_covered, replace_by_restored};
 use xxhash_rust::xxh3::{Xxh3, xxh3_128};
 
 /// Small, so that a small state takes several chunks.
@@ -42,7 +45,7 @@ pub(super) fn apply<M: StateMachine>(
     item: &Item,
     effort: usize,
 ) -> Result<Option<Bytes>, MachineError> {
-    if let Some(durable) = machine.durable() {
+    if let Some(durable) = durable_of(machine) {
         return Ok(apply_batch(&durable, &[item])?.pop());
     }
     let Some((entry, command)) = item.command() else {
@@ -50,10 +53,10 @@ pub(super) fn apply<M: StateMachine>(
         return Ok(None);
     };
     loop {
-        if let Some(reply) = machine.apply_slice(entry.index, entry.stamp, &command, effort) {
+        if let Some(reply) = M::tuning().apply_slice(machine, entry.index, entry.stamp, &command, effort) {
             return Ok(Some(reply.into()));
         }
-        if let Some(Need::Stop(reason)) = machine.need() {
+        if let Some(Need::Stop(reason)) = need_of(machine) {
             return Err(reason.clone().into());
         }
     }
@@ -66,7 +69,7 @@ pub(super) fn apply_batch(machine: &SharedMachine, items: &[&Item]) -> Result<Ve
 }
 
 pub(super) fn begin_snapshot<M: StateMachine>(machine: &mut M) -> Result<Begun<M>, MachineError> {
-    match machine.durable() {
+    match durable_of(machine) {
         Some(durable) => durable.with(|machine| machine.begin_export()).map(Begun::Durable),
         None => Ok(Begun::InMemory(machine.begin_snapshot())),
     }
@@ -92,7 +95,7 @@ pub(super) fn finish_snapshot<M: StateMachine>(machine: &mut M, begun: Begun<M>)
 
 /// Replaces the state by a snapshot that ends with `last`.
 pub(super) fn restore<M: StateMachine>(machine: &mut M, chunks: Vec<Bytes>, last: &Item) -> Result<(), MachineError> {
-    if let Some(durable) = machine.durable() {
+    if let Some(durable) = durable_of(machine) {
         return durable.with(|machine| import_chunks(machine, chunks.into_iter().map(Ok), last.mark));
     }
     replace_by_restored(machine, M::restore(&mut chunks.into_iter())?);
@@ -102,14 +105,14 @@ pub(super) fn restore<M: StateMachine>(machine: &mut M, chunks: Vec<Bytes>, last
 
 /// Stands for a reply. Equal replies of a typed machine may differ in their bytes, as a `HashMap` has no order.
 pub(super) fn fingerprint_of_reply<M: StateMachine>(machine: &mut M, reply: &[u8]) -> u128 {
-    machine.typed().and_then(|typed| typed.fingerprint_of_reply(reply)).unwrap_or_else(|| xxh3_128(reply))
+    typed_of(machine).and_then(|typed| typed.fingerprint_of_reply(reply)).unwrap_or_else(|| xxh3_128(reply))
 }
 
 /// `level` is the feature level of the state.
 pub(super) fn fingerprint<M: StateMachine>(machine: &mut M, level: u32) -> Result<Fingerprint, MachineError> {
-    let own_hash = match machine.durable() {
+    let own_hash = match durable_of(machine) {
         Some(durable) => durable.with(|machine| Ok(machine.hash()))?,
-        None => machine.typed().and_then(|typed| typed.fingerprint()).or_else(|| machine.state_hash()),
+        None => typed_of(machine).and_then(|typed| typed.fingerprint()).or_else(|| machine.state_hash()),
     };
     let hash = match own_hash {
         Some(hash) => hash,

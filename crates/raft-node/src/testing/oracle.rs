@@ -3,6 +3,7 @@
 //! Three machines outside the cluster get every entry. The first defines what is right. The second must agree with it, or `apply` is
 //! not deterministic. The third is restored from the second's snapshots again and again, and must agree too.
 
+use raft_replica::machine::kind::durable_of;
 use std::rc::Rc;
 
 use bytes::Bytes;
@@ -155,7 +156,7 @@ impl<M: StateMachine> Oracle<M> {
 
     fn replay_in_one_batch(&mut self) -> Result<(), Finding> {
         let mut machine = self.fresh();
-        let (Some(durable), Some((last, right))) = (machine.durable(), self.log.last()) else { return Ok(()) };
+        let (Some(durable), Some((last, right))) = (durable_of(&machine), self.log.last()) else { return Ok(()) };
         let items: Vec<&Item> = self.log.iter().map(|(item, _)| item).collect();
         let replies = offline_machine::apply_batch(&durable, &items).map_err(failed)?;
         let state = offline_machine::fingerprint(&mut machine, last.level).map_err(not_taken)?;

@@ -1,5 +1,6 @@
 //! Backups, restores and the recovery from a lost majority, for machines in memory and on disk.
 
+use crate::trio::start_on_socket;
 use std::collections::BTreeMap;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -199,7 +200,7 @@ async fn an_app_moves_to_a_durable_machine() {
 
     let start = |config: NodeConfig| {
         let machine = open(trio.path(config.id, "machine"));
-        Node::start_on(trio.socket(config.id), config, machine).unwrap()
+        start_on_socket(trio.socket(config.id), config, machine).unwrap()
     };
     let first = start(config(1));
     assert_eq!(append(&first.handle(), 1).await, 4);

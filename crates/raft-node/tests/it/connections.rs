@@ -8,6 +8,7 @@ use raft_net::{
     ConnectError, Connection, Frame, FrameCodec, FrameKind, HandshakeRefusal, Hello, LinkKind, PROTOCOL_VERSIONS,
     PeerHello, Role, Welcome,
 };
+use raft_node::network::Network;
 use raft_node::{Access, Answer, ConnectionId, Node, NodeConfig, Replies, Service};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tempfile::TempDir;
@@ -110,7 +111,7 @@ async fn client_of<S: Service<List>>(node: &Node<List, S>) -> tokio::net::TcpStr
 async fn start_serving(directory: &TempDir, change: impl FnOnce(&mut NodeConfig)) -> Node<List, ListService> {
     let mut config = single_node_config(directory);
     change(&mut config);
-    let node = Node::start_with_service(config, List::default(), ListService).unwrap();
+    let node = Node::start_behind(Network::default(), config, List::default(), ListService).unwrap();
     leader_of(&node.handle()).await;
     node
 }

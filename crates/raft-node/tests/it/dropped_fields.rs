@@ -1,5 +1,6 @@
 //! A node never drops data that is stored, and a program names the fields that it gives up (ADR 0073).
 
+use crate::trio::start_on_socket;
 use std::time::Duration;
 
 use raft_node::{Answer, App, Committed, FeatureLevels, Node, NodeEvent, Typed};
@@ -99,7 +100,7 @@ async fn begin_upgrade(level: u32) -> (Trio<Typed<Cell<Plain>>>, Node<Typed<Cell
     }
 
     old.stop(n(1)).await;
-    let new = Node::start_on(old.socket(n(1)), old.config(n(1)), Typed::new(cell(level))).unwrap();
+    let new = start_on_socket(old.socket(n(1)), old.config(n(1)), Typed::new(cell(level))).unwrap();
     (old, new)
 }
 
@@ -234,7 +235,7 @@ async fn the_line_is_rolled_in_without_a_quarantine() {
     for id in [1, 2].map(n) {
         old.handle(id).call(Plain::default(), TIMEOUT).await.unwrap();
         old.stop(id).await;
-        new.push(Node::start_on(old.socket(id), old.config(id), Typed::new(cell::<WithoutNote>(0))).unwrap());
+        new.push(start_on_socket(old.socket(id), old.config(id), Typed::new(cell::<WithoutNote>(0))).unwrap());
     }
 
     let leader = new[0].handle();

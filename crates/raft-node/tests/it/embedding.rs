@@ -1,5 +1,6 @@
 //! Three nodes embedded in one program, on ports that the system chose, and with requests that wait for elections.
 
+use crate::trio::start_on_socket;
 use std::collections::BTreeMap;
 use std::net::TcpListener;
 use std::sync::mpsc::sync_channel;
@@ -23,7 +24,7 @@ fn three(directory: &TempDir) -> BTreeMap<NodeId, Node<List>> {
     let start = |(id, socket): (NodeId, TcpListener)| {
         let mut config = NodeConfig::new(id, directory.path().join(id.to_string()), "ignored");
         config.cluster = members.clone();
-        (id, Node::start_on(socket, config, List::default()).unwrap())
+        (id, start_on_socket(socket, config, List::default()).unwrap())
     };
     sockets.into_iter().map(start).collect()
 }

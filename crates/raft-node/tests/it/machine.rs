@@ -4,6 +4,7 @@ use std::cell::RefCell;
 
 use bytes::Bytes;
 use raft_core::{ClusterTime, LogIndex};
+use raft_node::machines::Tuning;
 use raft_node::{FeatureLevels, RestoreError, StateMachine};
 use raft_replica::machine::label::{Class, Label};
 
@@ -63,9 +64,41 @@ impl List {
     }
 }
 
+struct ListTuning;
+
+impl Tuning<List> for ListTuning {
+    fn prefetch<'a>(&self, machine: &List, commands: impl Iterator<Item = &'a Bytes>) {
+        machine.announced.replace(commands.cloned().collect());
+    }
+
+    fn last_effort(&self, machine: &List) -> usize {
+        machine.last_effort
+    }
+
+    fn expected_effort(&self, _: &List, command: &Bytes) -> usize {
+        effort_in(command)
+    }
+
+    fn label(&self, command: &Bytes) -> Label {
+        let Some(&[b'L', session, class]) = command.get(16..19) else { return Label::default() };
+
+        let class = [Class::Ordinary, Class::Urgent, Class::Accepted, Class::Release][usize::from(class)];
+        Label { session: session.into(), sequence: command.first_chunk().copied().map(u64::from_le_bytes), class }
+    }
+
+    /// The commands of one size are about the same thing.
+    fn subjects(&self, command: &Bytes) -> Vec<u64> {
+        vec![command.len() as u64]
+    }
+}
+
 impl StateMachine for List {
     type Snapshot = View;
     type Reply = Bytes;
+
+    fn tuning() -> impl Tuning<Self> {
+        ListTuning
+    }
 
     fn apply(&mut self, index: LogIndex, stamp: ClusterTime, command: &Bytes) -> Bytes {
         let (last_index, last_stamp) = self.last;
@@ -79,30 +112,6 @@ impl StateMachine for List {
         let number = u64::from_le_bytes(command[..8].try_into().unwrap());
         self.numbers.push(if self.level > 0 { number | OF_LEVEL_1 } else { number });
         Bytes::copy_from_slice(&(self.numbers.len() as u64).to_le_bytes())
-    }
-
-    fn prefetch<'a>(&self, commands: impl Iterator<Item = &'a Bytes>) {
-        self.announced.replace(commands.cloned().collect());
-    }
-
-    fn last_effort(&self) -> usize {
-        self.last_effort
-    }
-
-    fn expected_effort(&self, command: &Bytes) -> usize {
-        effort_in(command)
-    }
-
-    fn label(command: &Bytes) -> Label {
-        let Some(&[b'L', session, class]) = command.get(16..19) else { return Label::default() };
-
-        let class = [Class::Ordinary, Class::Urgent, Class::Accepted, Class::Release][usize::from(class)];
-        Label { session: session.into(), sequence: command.first_chunk().copied().map(u64::from_le_bytes), class }
-    }
-
-    /// The commands of one size are about the same thing.
-    fn subjects(command: &Bytes) -> Vec<u64> {
-        vec![command.len() as u64]
     }
 
     fn feature_levels(&self) -> FeatureLevels {
@@ -120,10 +129,6 @@ impl StateMachine for List {
 
     fn applied_index(&self) -> Option<LogIndex> {
         Some(self.last.0)
-    }
-
-    fn check_applied_index(chunks: &mut dyn Iterator<Item = Bytes>) -> Result<Option<LogIndex>, RestoreError> {
-        Self::restore(chunks).map(|list| list.applied_index())
     }
 
     /// FNV-1a over the numbers.

@@ -1,5 +1,6 @@
 //! The life of a `Node` with threads, sockets and files: start, recovery, shutdown, failure.
 
+use crate::trio::start_on_socket;
 use std::assert_matches;
 use std::collections::BTreeMap;
 use std::net::TcpListener;
@@ -254,7 +255,7 @@ async fn a_dropped_cluster_leaves_its_addresses_to_the_next() {
     let directory = TempDir::new().unwrap();
     let start = |id| {
         let config = NodeConfig { data_dir: directory.path().join(format!("{id}")), ..old.config(n(id)) };
-        Node::start_on(old.socket(n(id)), config, List::default()).unwrap()
+        start_on_socket(old.socket(n(id)), config, List::default()).unwrap()
     };
     let (early, late): (Vec<u64>, Vec<u64>) = (1..=3).partition(|id| n(*id) != leader);
     let mut nodes: Vec<_> = early.into_iter().map(start).collect();

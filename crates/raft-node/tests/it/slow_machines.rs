@@ -1,5 +1,6 @@
 //! The library's test cluster with state machines that take time, and clients that write at a fixed rate.
 
+use raft_replica::machine::kind::durable_of;
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -185,7 +186,7 @@ impl<M: StateMachine> SlowCluster<M> {
         let now = self.rig.now;
 
         for (&id, pace) in &mut self.paces {
-            let is_in_memory = self.rig.is_running(id) && self.rig.replica(id).machine().durable().is_none();
+            let is_in_memory = self.rig.is_running(id) && durable_of(self.rig.replica(id).machine()).is_none();
             if is_in_memory {
                 pace.begun = self.rig.replica(id).counters().commands_applied;
             }

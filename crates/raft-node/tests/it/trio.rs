@@ -7,6 +7,9 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use raft_core::NodeId;
+use raft_node::errors::StartError;
+use raft_node::network::Network;
+use raft_node::service::NoClients;
 use raft_node::{App, Committed, Handle, Node, NodeConfig, StateMachine};
 use serde::{Deserialize, Serialize};
 use tempfile::TempDir;
@@ -65,7 +68,7 @@ impl<M: StateMachine> Trio<M> {
     }
 
     pub(crate) fn start_with(&mut self, config: NodeConfig, machine: M) {
-        self.nodes.insert(config.id, Node::start_on(self.socket(config.id), config, machine).unwrap());
+        self.nodes.insert(config.id, start_on_socket(self.socket(config.id), config, machine).unwrap());
     }
 
     pub(crate) fn socket(&self, id: NodeId) -> TcpListener {
@@ -112,4 +115,12 @@ pub(crate) async fn eventually(mut condition: impl AsyncFnMut() -> bool) {
         }
     };
     tokio::time::timeout(TIMEOUT, polling).await.expect("the condition holds in time");
+}
+
+pub(crate) fn start_on_socket<M: StateMachine>(
+    socket: TcpListener,
+    config: NodeConfig,
+    machine: M,
+) -> Result<Node<M>, StartError> {
+    Node::start_behind(Network::bound(socket), config, machine, NoClients)
 }

@@ -1,5 +1,6 @@
 //! Typed commands are applied exactly once, and their versions wait for the cluster (ADR 0065).
 
+use crate::trio::start_on_socket;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -227,7 +228,7 @@ impl<const LEVEL: u32> App for Second<LEVEL> {
 /// Stops a node, and starts it as `A`.
 async fn upgrade<A: App + Default>(old: &mut Trio<Typed<First>>, id: u64) -> Node<Typed<A>> {
     old.stop(n(id)).await;
-    Node::start_on(old.socket(n(id)), old.config(n(id)), Typed::new(A::default())).unwrap()
+    start_on_socket(old.socket(n(id)), old.config(n(id)), Typed::new(A::default())).unwrap()
 }
 
 #[tokio::test]

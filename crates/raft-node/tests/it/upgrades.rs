@@ -1,5 +1,6 @@
 //! The upgrade of an app changes no data in silence (ADR 0073).
 
+use crate::trio::start_on_socket;
 use std::time::Duration;
 
 use raft_node::cluster::Trouble;
@@ -93,7 +94,7 @@ type Careless = New<FIELD_WITHOUT_LEVEL>;
 
 async fn upgrade(old: &mut Trio<Typed<Old>>, id: u64) -> Node<Typed<Careless>> {
     old.stop(n(id)).await;
-    Node::start_on(old.socket(n(id)), old.config(n(id)), Typed::default()).unwrap()
+    start_on_socket(old.socket(n(id)), old.config(n(id)), Typed::default()).unwrap()
 }
 
 async fn old_cluster() -> Trio<Typed<Old>> {

@@ -70,16 +70,20 @@ impl Etcd {
             let connected = connect(&local, caller, credentials);
             connected.inspect_err(|error| debug!("no client for a call of the etcd API: {error}")).ok()
         });
-        let mut gateway = etcd_gateway::Gateway::with_stream_slots(connect, clients.local.stream_slots())
-            .with_max_bytes(max_bytes)
-            .with_election_timeout(config.timers().election_timeout_min)
-            .serving(config.data_dir().to_owned(), calls.clone().map(|calls| calls as _));
-        if settings.allow_plaintext_passwords {
-            gateway = gateway.with_plaintext_passwords();
-        }
+        let mut of_gateway = etcd_gateway::Settings {
+            max_bytes,
+            stream_slots: clients.local.stream_slots(),
+            election_timeout: config.timers().election_timeout_min,
+            allows_plaintext_passwords: settings.allow_plaintext_passwords,
+            spool: config.data_dir().to_owned(),
+            observer: calls.clone().map(|calls| calls as _),
+            ..etcd_gateway::Settings::default()
+        };
         if let Some(limit) = settings.etcd_max_txn_ops {
-            gateway = gateway.with_max_txn_operations(usize::try_from(limit).unwrap_or(usize::MAX));
+            of_gateway.max_txn_operations = usize::try_from(limit).unwrap_or(usize::MAX);
         }
+
+        let gateway = etcd_gateway::Gateway::new(connect, of_gateway);
         gateway.start_thread().map_err(|error| RunError::failed_at("cannot start the thread for snapshots", error))?;
         Ok(Self { gateway, clients: clients.clone(), max_bytes, calls })
     }

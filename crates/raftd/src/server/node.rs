@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime};
 
-use kv_service::{ClientService, KvMachine, ServiceLimits, TokenLife};
+use kv_service::{ClientService, KvMachine, ServiceLimits, ServiceSettings, TokenLife};
 use kv_store::Policy;
 use kv_store::auth::PasswordHash;
 use kv_store::protocol::Profile;
 use raft_core::NodeId;
+use raft_node::network::Network;
 use raft_node::{Limits, Node, NodeConfig, StartError};
 
 use super::password_thread;
@@ -21,17 +22,21 @@ const MAX_HEADER_BYTES: usize = 64 << 10;
 /// only the core of a [`Server`](crate::Server), which adds TLS, HTTP and the etcd API.
 pub type Database = Node<KvMachine, ClientService>;
 
-/// Starts a node with `start`, and the thread that hashes the passwords of its service.
+/// Starts a node, and the thread that hashes the passwords of its service.
 pub(crate) fn start_node(
+    network: Network,
     mut config: NodeConfig,
-    mut service: ClientService,
-    start: impl FnOnce(NodeConfig, ClientService) -> Result<Database, StartError>,
+    machine: KvMachine,
+    settings: ServiceSettings,
 ) -> Result<Database, StartError> {
     // Requests above the limit are still read, so that the response can name the limit.
     let largest_frame = kv_store::MAX_ENVELOPE_BYTES + MAX_HEADER_BYTES;
     config.limits.max_client_frame_bytes = config.limits.max_client_frame_bytes.max(largest_frame);
+
+    let mut service = ClientService::new(ServiceSettings { wall_clock: Some(wall_clock), ..settings });
     let jobs = service.password_jobs();
-    let node = start(config, service.with_wall_clock(wall_clock))?;
+    let node = Node::start_behind(network, config, machine, service)?;
+
     let handle = node.handle();
     let report = async move |derived| _ = handle.with_service(|service, _| service.handle_derived(derived)).await;
     password_thread::start(jobs, report)
@@ -58,8 +63,8 @@ pub(crate) fn initial_root(config: &Config) -> Result<Option<PasswordHash>, RunE
     Ok(Some(kv_service::hash_password(password).map_err(RunError::failed)?))
 }
 
-/// The service of a node with this budget.
-pub(super) fn service(config: &Config, budget: Option<Budget>) -> ClientService {
+/// The settings of the service of a node with this budget.
+pub(super) fn service_settings(config: &Config, budget: Option<Budget>) -> ServiceSettings {
     let settings = config.settings();
     let sizing = budget.and_then(|budget| budget.for_defaults(config));
     let policy = sizing.map_or_else(|| config.policy(), |budget| config.policy_or(budget.policy()));
@@ -68,19 +73,20 @@ pub(super) fn service(config: &Config, budget: Option<Budget>) -> ClientService 
     let history_age = Some(settings.history_age).filter(|age| !age.is_zero());
     let (peer_urls, client_urls) = (settings.etcd_peer_urls.clone(), settings.etcd_client_urls.clone());
     let profile = settings.etcd_name.clone().map(|name| Profile { name, peer_urls, client_urls });
-    let mut service = ClientService::new(service_limits(config, policy)).with_former_policy(former_policy);
-    if budget.is_some() && settings.quota_bytes.is_none() {
-        service = service.with_shared_quota();
-    }
-    if settings.has_redis_password() {
-        service = service.with_redis_password();
-    }
-    if settings.allow_plaintext_passwords {
-        service = service.with_plaintext_passwords();
-    }
     let ttl = settings.token_ttl.unwrap_or(TokenLife::default().ttl);
-    let service = service.with_token_life(TokenLife { ttl, is_extended: !settings.token_ttl_fixed });
-    service.with_history_age(history_age).with_profile(profile)
+
+    ServiceSettings {
+        limits: service_limits(config, policy),
+        history_age,
+        former_policy,
+        is_quota_shared: budget.is_some() && settings.quota_bytes.is_none(),
+        token_life: TokenLife { ttl, is_extended: !settings.token_ttl_fixed },
+        allows_plaintext_passwords: settings.allow_plaintext_passwords,
+        has_redis_password: settings.has_redis_password(),
+        expects_strangers: config.expects_strangers(),
+        profile,
+        ..ServiceSettings::default()
+    }
 }
 
 fn service_limits(config: &Config, policy: Policy) -> ServiceLimits {

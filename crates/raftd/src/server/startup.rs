@@ -2,13 +2,12 @@
 
 use std::sync::Arc;
 
-use kv_service::{ClientService, KvMachine};
-use raft_node::Node;
+use kv_service::{KvMachine, ServiceSettings};
 use raftd_tools::marker::keep_etcd_out;
 use tokio_util::sync::DropGuard;
 use tracing::{info, warn};
 
-use super::node::{initial_root, node_config, service, start_error, start_node};
+use super::node::{initial_root, node_config, service_settings, start_error, start_node};
 use super::parts::Parts;
 use super::running::Running;
 use super::threads::on_a_thread;
@@ -21,7 +20,7 @@ use crate::net::{HttpThreads, ProtocolRouter, RootSocket, Tls};
 pub(crate) struct Startup<'a> {
     config: &'a Config,
     budget: Option<Budget>,
-    service: ClientService,
+    service: ServiceSettings,
     router: ProtocolRouter,
     parts: Parts,
     http_threads: HttpThreads,
@@ -43,11 +42,10 @@ impl<'a> Startup<'a> {
         tls.warnings().iter().for_each(|warning| warn!("{warning}"));
 
         let (parts, handlers) = Parts::start(config, budget, &tls)?;
-        let service = service(config, budget).with_users(initial_root, parts.clients.logged.audit_log);
-        let service = if config.expects_strangers() { service.with_strangers_expected() } else { service };
+        let mut service = ServiceSettings { initial_root, ..service_settings(config, budget) };
         // In this order, so that the users are published before a gateway learns that it may serve.
-        let service = parts.clients.join(service);
-        let service = parts.gateways.join(service);
+        parts.clients.join(&mut service);
+        parts.gateways.join(&mut service);
         let router = ProtocolRouter::new(config.network(), tls, &parts.clients.registry, &http_threads, handlers);
         Ok(Self { config, budget, service, router, parts, http_threads, http_threads_guard })
     }
@@ -73,9 +71,7 @@ impl<'a> Startup<'a> {
             network.leader_priority = leader_priority;
             network.kept_log_bytes = kept_log_bytes;
             let directory = node_config.data_dir.clone();
-            let node = start_node(node_config, service, |config, service| {
-                Node::start_behind(network, config, machine, service)
-            });
+            let node = start_node(network, node_config, machine, service);
             node.inspect(|_| keep_etcd_out(&directory))
         })?;
         let node = recovery.await.map_err(RunError::failed)?.map_err(|error| start_error(error, config))?;

@@ -44,7 +44,7 @@ impl<'a, 'n> Context<'a, 'n> {
         self.node.machine().store()
     }
 
-    pub(crate) const fn cluster_time(&self) -> Stamp {
+    pub(crate) fn cluster_time(&self) -> Stamp {
         Stamp(self.node.cluster_time().0)
     }
 

@@ -51,7 +51,7 @@ pub fn request_error(failure: Failure) -> RequestError {
 /// promise.
 #[doc(hidden)]
 pub fn cause<M: StateMachine, W>(failure: Failure, node: &Access<'_, M, W>) -> Option<String> {
-    let flaw = node.snapshot_flaw().filter(|_| failure == Failure::CopyLost).map(str::to_owned);
+    let flaw = node.snapshot_failure().filter(|_| failure == Failure::CopyLost).map(str::to_owned);
     let trouble = node.trouble().filter(|_| matches!(failure, Failure::NoLeader | Failure::Timeout));
     flaw.or(trouble.map(|trouble| trouble.to_string()))
 }

@@ -1,11 +1,12 @@
 //! The database's logic: it joins `kv-store` and `raft-node`, which do not know each other.
 //!
 //! ```no_run
-//! use kv_service::{ClientService, KvMachine, ServiceLimits};
+//! use kv_service::{ClientService, KvMachine, ServiceLimits, ServiceSettings};
+//! use raft_node::network::Network;
 //! use raft_node::{Node, NodeConfig};
 //!
-//! let service = ClientService::new(ServiceLimits::default());
-//! let node = Node::start_with_service(NodeConfig::alone("data"), KvMachine::new(), service)?;
+//! let service = ClientService::new(ServiceSettings::default());
+//! let node = Node::start_behind(Network::default(), NodeConfig::alone("data"), KvMachine::new(), service)?;
 //! println!("clients of `kv-client` connect to {}", node.address());
 //! # Ok::<(), raft_node::StartError>(())
 //! ```
@@ -99,7 +100,7 @@ pub use request::{ClientRequest, Waiting};
 #[doc(hidden)]
 pub use sender_network::network_of;
 pub use service::ClientService;
-pub use settings::{DEFAULT_HISTORY_AGE, ServiceLimits};
+pub use settings::{DEFAULT_HISTORY_AGE, ServiceLimits, ServiceSettings};
 #[doc(hidden)]
 pub use slow_log::{SlowLine, SlowPace};
 #[doc(hidden)]

@@ -8,6 +8,7 @@ use bytes::Bytes;
 use kv_store::protocol::{Intent, session_of_write, subjects};
 use kv_store::{FEATURE_LEVEL, KvStore, Limits, SnapshotCursor, Stamp};
 use raft_core::{ClusterTime, LogIndex};
+use raft_node::machines::Tuning;
 use raft_node::{FeatureLevels, RestoreError, StateMachine};
 use raft_replica::machine::label::{Class, Label};
 use redis_state::layout::DATABASES;
@@ -137,58 +138,52 @@ impl From<Reply> for Bytes {
     }
 }
 
-impl StateMachine for KvMachine {
-    type Snapshot = SnapshotCursor;
-    type Reply = Reply;
+struct KvTuning;
 
-    fn level_of_reused_segments() -> Option<u32> {
-        Some(REUSED_SEGMENTS_LEVEL)
-    }
-
-    fn apply(&mut self, index: LogIndex, stamp: ClusterTime, command: &Bytes) -> Reply {
-        loop {
-            if let Some(reply) = self.apply_slice(index, stamp, command, usize::MAX) {
-                return reply;
-            }
-        }
-    }
-
-    fn apply_slice(&mut self, index: LogIndex, stamp: ClusterTime, command: &Bytes, effort: usize) -> Option<Reply> {
-        self.was_redis = self.is_for_redis(command);
-        Some(Reply(if self.was_redis {
-            self.store.skip_entry(index.0);
-            PartReply::Redis(self.redis.apply(command))
+impl Tuning<KvMachine> for KvTuning {
+    fn apply_slice(
+        &self,
+        machine: &mut KvMachine,
+        index: LogIndex,
+        stamp: ClusterTime,
+        command: &Bytes,
+        effort: usize,
+    ) -> Option<Reply> {
+        machine.was_redis = machine.is_for_redis(command);
+        Some(Reply(if machine.was_redis {
+            machine.store.skip_entry(index.0);
+            PartReply::Redis(machine.redis.apply(command))
         } else {
-            PartReply::Store(self.store.apply_slice(index.0, Stamp(stamp.0), command, effort)?)
+            PartReply::Store(machine.store.apply_slice(index.0, Stamp(stamp.0), command, effort)?)
         }))
     }
 
-    fn prefetch<'a>(&self, commands: impl Iterator<Item = &'a Bytes>) {
-        self.store.prefetch(commands);
+    fn prefetch<'a>(&self, machine: &KvMachine, commands: impl Iterator<Item = &'a Bytes>) {
+        machine.store.prefetch(commands);
     }
 
     // A transaction or a deletion may change thousands of keys.
-    fn last_effort(&self) -> usize {
-        if self.was_redis { self.redis.last_effort() } else { self.store.touched_keys() }
+    fn last_effort(&self, machine: &KvMachine) -> usize {
+        if machine.was_redis { machine.redis.last_effort() } else { machine.store.touched_keys() }
     }
 
-    fn has_garbage(&self) -> bool {
-        self.store.has_garbage() || self.redis.has_garbage()
+    fn has_garbage(&self, machine: &KvMachine) -> bool {
+        machine.store.has_garbage() || machine.redis.has_garbage()
     }
 
-    fn sweep(&mut self, effort: usize) -> u64 {
-        if self.redis.has_garbage() { self.redis.sweep(effort) } else { self.store.sweep(effort) }
+    fn sweep(&self, machine: &mut KvMachine, effort: usize) -> u64 {
+        if machine.redis.has_garbage() { machine.redis.sweep(effort) } else { machine.store.sweep(effort) }
     }
 
-    fn vacate(&mut self) -> Option<Self> {
-        Some(Self { redis: std::mem::take(&mut self.redis), ..Self::of(self.store.vacate()) })
+    fn vacate(&self, machine: &mut KvMachine) -> Option<KvMachine> {
+        Some(KvMachine { redis: std::mem::take(&mut machine.redis), ..KvMachine::of(machine.store.vacate()) })
     }
 
-    fn expected_effort(&self, command: &Bytes) -> usize {
-        self.store.expected_keys(command)
+    fn expected_effort(&self, machine: &KvMachine, command: &Bytes) -> usize {
+        machine.store.expected_keys(command)
     }
 
-    fn label(command: &Bytes) -> Label {
+    fn label(&self, command: &Bytes) -> Label {
         if let Some(session) = session_of_write(command) {
             let class = match Intent::of_entry(command) {
                 Intent::Renew => Class::Urgent,
@@ -204,12 +199,33 @@ impl StateMachine for KvMachine {
         Label { class: if is_of_redis_clients { Class::Accepted } else { Class::Urgent }, ..Label::default() }
     }
 
-    fn subjects(command: &Bytes) -> Vec<u64> {
+    fn subjects(&self, command: &Bytes) -> Vec<u64> {
         subjects(command)
     }
 
-    fn describe_command(command: &Bytes) -> raft_view::Command {
+    fn describe_command(&self, command: &Bytes) -> raft_view::Command {
         describe::describe(command)
+    }
+
+    fn level_of_reused_segments(&self) -> Option<u32> {
+        Some(REUSED_SEGMENTS_LEVEL)
+    }
+}
+
+impl StateMachine for KvMachine {
+    type Snapshot = SnapshotCursor;
+    type Reply = Reply;
+
+    fn tuning() -> impl Tuning<Self> {
+        KvTuning
+    }
+
+    fn apply(&mut self, index: LogIndex, stamp: ClusterTime, command: &Bytes) -> Reply {
+        loop {
+            if let Some(reply) = KvTuning.apply_slice(self, index, stamp, command, usize::MAX) {
+                return reply;
+            }
+        }
     }
 
     fn feature_levels(&self) -> FeatureLevels {
@@ -247,11 +263,7 @@ impl StateMachine for KvMachine {
         restoring::restore(chunks).map(|(store, redis)| Self { redis, ..Self::of(store) })
     }
 
-    fn check(chunks: &mut dyn Iterator<Item = Bytes>) -> Result<(), RestoreError> {
-        Self::check_applied_index(chunks).map(drop)
-    }
-
-    fn check_applied_index(chunks: &mut dyn Iterator<Item = Bytes>) -> Result<Option<LogIndex>, RestoreError> {
+    fn check(chunks: &mut dyn Iterator<Item = Bytes>) -> Result<Option<LogIndex>, RestoreError> {
         let mut check = MachineCheck::default();
         for chunk in chunks {
             check.push(&chunk)?;

@@ -13,9 +13,8 @@ use std::sync::mpsc::Receiver;
 use std::time::Duration;
 
 use kv_store::api::{Request, ResponseBody};
-use kv_store::auth::PasswordHash;
-use kv_store::protocol::{ApiCall, Profile, disguise};
-use kv_store::{NodeMemory, NodeStatistics, Policy};
+use kv_store::protocol::{ApiCall, disguise};
+use kv_store::{NodeMemory, NodeStatistics};
 use raft_core::Instant;
 use raft_net::{Frame, FrameKind};
 use raft_node::{Answer, Caller, ConnectionId, Failure, Replies, Service};
@@ -23,7 +22,7 @@ use raft_replica::replica::ClientName;
 
 use crate::audit::{Audit, AuditLog};
 use crate::catch_up::CatchUp;
-use crate::clients::{Clients, ForeignClients};
+use crate::clients::Clients;
 use crate::cluster::MAX_TIMEOUT;
 use crate::context::{Context, Node};
 use crate::latencies::{CallKind, Latencies, Receipt};
@@ -39,7 +38,7 @@ use crate::pins::Pins;
 use crate::reads::OwnState;
 use crate::redis_lease::RedisLease;
 use crate::request::{ClientRequest, PendingRead, PendingRequest, RequestId, Waiting};
-use crate::settings::ServiceLimits;
+use crate::settings::{ServiceLimits, ServiceSettings};
 use crate::slow_log::SlowLog;
 use crate::strangers::Strangers;
 use crate::transfers::Transfers;
@@ -83,16 +82,19 @@ pub struct ClientService {
 }
 
 impl ClientService {
-    /// Creates a service with these limits.
+    /// Creates the service of one node.
     #[must_use]
-    pub fn new(limits: ServiceLimits) -> Self {
-        Self {
+    pub fn new(settings: ServiceSettings) -> Self {
+        let ServiceSettings { limits, .. } = settings;
+        let pinned_bytes = settings.pinned_bytes.unwrap_or(limits.policy.history_bytes.max(LEAST_PINNED_BYTES));
+
+        let mut service = Self {
             limits,
             users: Users::default(),
             strangers: Strangers::default(),
-            audit_log: None,
+            audit_log: settings.audit_log,
             watches: WatchRequests::new(limits.unwritten_bytes),
-            pins: Pins::new(limits.policy.history_bytes.max(LEAST_PINNED_BYTES)),
+            pins: Pins::new(pinned_bytes),
             transfers: Transfers::default(),
             lease_reads: LeaseReads::default(),
             own_state: OwnState::default(),
@@ -102,7 +104,7 @@ impl ClientService {
             latencies: Latencies::default(),
             clients: Clients::default(),
             slow_log: SlowLog::default(),
-            observers: Vec::new(),
+            observers: settings.observers.into_iter().map(AssertUnwindSafe).collect(),
             redis_lease: None,
             ended_relays: Vec::new(),
             backups: 0,
@@ -110,123 +112,29 @@ impl ClientService {
             statistics: None,
             memory: None,
             last_effort: 1,
-        }
-    }
+        };
 
-    /// Sets how old the history may get while this node is the leader; `None` for no limit. The default is
-    /// [`DEFAULT_HISTORY_AGE`](crate::DEFAULT_HISTORY_AGE).
-    #[must_use]
-    pub const fn with_history_age(mut self, age: Option<Duration>) -> Self {
-        self.maintenance.history_age = age;
-        self
-    }
+        service.maintenance.history_age = settings.history_age;
+        service.maintenance.former_policy = settings.former_policy;
+        service.maintenance.is_quota_shared = settings.is_quota_shared;
 
-    /// A cluster that has the default quota of earlier releases keeps it, and gets this policy instead of [`ServiceLimits::policy`].
-    #[doc(hidden)]
-    #[must_use]
-    pub const fn with_former_policy(mut self, policy: Option<Policy>) -> Self {
-        self.maintenance.former_policy = policy;
-        self
-    }
+        service.users.callers.tokens.life = settings.token_life;
+        service.users.callers.allows_plaintext = settings.allows_plaintext_passwords;
+        service.users.wall_clock = settings.wall_clock;
+        service.users.has_redis_password = settings.has_redis_password;
+        settings.initial_root.into_iter().for_each(|hash| service.users.set_initial_root(hash));
+        service.strangers.are_expected = settings.expects_strangers;
 
-    /// Counts the data of Redis clients against the quota of [`ServiceLimits::policy`].
-    #[doc(hidden)]
-    #[must_use]
-    pub const fn with_shared_quota(mut self) -> Self {
-        self.maintenance.is_quota_shared = true;
-        self
-    }
-
-    /// Sets how this node is listed in the roster.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_profile(mut self, profile: Option<Profile>) -> Self {
-        self.orders.profile = profile;
-        self
-    }
-
-    /// Sets how long tokens are valid.
-    #[doc(hidden)]
-    #[must_use]
-    pub const fn with_token_life(mut self, life: crate::TokenLife) -> Self {
-        self.users.callers.tokens.life = life;
-        self
-    }
-
-    /// Sets where the time since 1970 comes from. Without it, tokens end by cluster time alone.
-    #[doc(hidden)]
-    #[must_use]
-    pub const fn with_wall_clock(mut self, read: fn() -> Duration) -> Self {
-        self.users.wall_clock = Some(read);
-        self
-    }
-
-    /// Logs the reads and writes that take this long.
-    #[doc(hidden)]
-    #[must_use]
-    pub const fn with_slow_log(mut self, threshold: Option<Duration>) -> Self {
-        self.slow_log.threshold = threshold;
-        self
-    }
-
-    /// Lists these connections among the node's own.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_foreign_clients(mut self, clients: Arc<dyn ForeignClients>) -> Self {
-        self.clients.foreign = Some(clients);
-        self
+        service.orders.profile = settings.profile;
+        service.slow_log.threshold = settings.slow_threshold;
+        service.clients.foreign = settings.foreign_clients;
+        service
     }
 
     /// Publishes the read lease from the next iteration on, and returns where.
     #[doc(hidden)]
     pub fn share_redis_lease(&mut self) -> Arc<RedisLease> {
         Arc::clone(self.redis_lease.get_or_insert_default())
-    }
-
-    /// Lets `observer` follow the node, after those that were added before.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_observer(mut self, observer: Box<dyn Observer>) -> Self {
-        self.observers.push(AssertUnwindSafe(observer));
-        self
-    }
-
-    /// Sets how much compacted history a reader may hold. For tests, which want to reach that with a few keys.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_pinned_bytes(self, max_bytes: u64) -> Self {
-        Self { pins: Pins::new(max_bytes), ..self }
-    }
-
-    /// Adds the daemon's settings about users.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_users(mut self, initial_root: Option<PasswordHash>, audit_log: Option<&'static dyn AuditLog>) -> Self {
-        initial_root.into_iter().for_each(|hash| self.users.set_initial_root(hash));
-        Self { audit_log, ..self }
-    }
-
-    /// Refuses the changes of users that the daemon's Redis password would undo.
-    #[doc(hidden)]
-    #[must_use]
-    pub const fn with_redis_password(mut self) -> Self {
-        self.users.has_redis_password = true;
-        self
-    }
-
-    /// Accepts passwords and tokens on connections without TLS.
-    #[doc(hidden)]
-    #[must_use]
-    pub const fn with_plaintext_passwords(mut self) -> Self {
-        self.users.callers.allows_plaintext = true;
-        self
-    }
-
-    /// Reports in the status that other hosts are refused, while there are no users.
-    #[must_use]
-    pub const fn with_strangers_expected(mut self) -> Self {
-        self.strangers.are_expected = true;
-        self
     }
 
     /// Returns the passwords that the driver must hash, off the event loop. For `raftd` and the simulator.

@@ -43,7 +43,7 @@ impl Etcd {
 
         let node = InProcess::new(move |stream| accepted.try_send(stream).expect("all calls share one connection"));
         let builder = move || Client::builder(["node:1"]).in_process(node.clone()).timeout(TIMEOUT);
-        let gateway = Gateway::new(Box::new(move |_, _| builder().build().ok()));
+        let gateway = Gateway::new(Box::new(move |_, _| builder().build().ok()), etcd_gateway::Settings::default());
         let connection = gateway.connection(Caller::default(), CancellationToken::new());
 
         let etcd = Self { keys: keys(), connection, gateway, tasks, runtime };

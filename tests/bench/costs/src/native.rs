@@ -1,7 +1,7 @@
 //! Three servers of the store, and the frames of native clients.
 
 use bytes::Bytes;
-use kv_service::{ClientService, KvMachine, ServiceLimits};
+use kv_service::{ClientService, KvMachine, ServiceSettings};
 use kv_store::api::{Consistency, Request, RequestBody, Response, ResponseBody};
 use kv_store::{ClientId, Command, FEATURE_LEVEL, Principal, Query, SessionHeader, Stamp};
 use raft_core::NodeId;
@@ -22,7 +22,7 @@ impl Program for Store {
     type Service = ClientService;
 
     fn launch(&mut self, _: NodeId, _: &Host) -> (KvMachine, ClientService) {
-        (KvMachine::new(), ClientService::new(ServiceLimits::default()))
+        (KvMachine::new(), ClientService::new(ServiceSettings::default()))
     }
 }
 

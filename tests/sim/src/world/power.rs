@@ -1,6 +1,6 @@
 //! The power of machines: their processes start and end, and their disks keep what was synced; the seed decides about the rest.
 
-use kv_service::{ClientService, KvMachine, ServiceLimits};
+use kv_service::{ClientService, KvMachine, ServiceLimits, ServiceSettings};
 use raft_core::{DiskId, Entry, Instant, LogIndex, Raft};
 use raft_node::{FeatureLevels, StartError};
 use raft_replica::disk::data_dir::DataDir;
@@ -94,10 +94,8 @@ impl World {
             unwritten_bytes: of_run.unwritten_bytes,
             ..ServiceLimits::default()
         };
-        let mut service = ClientService::new(limits);
-        if let Some(pinned_bytes) = of_run.pinned_bytes {
-            service = service.with_pinned_bytes(pinned_bytes);
-        }
+        let pinned_bytes = of_run.pinned_bytes;
+        let service = ClientService::new(ServiceSettings { limits, pinned_bytes, ..ServiceSettings::default() });
 
         let machine = KvMachine::new().supporting(FeatureLevels::up_to(self.node(node).supported_level));
         let directory = DataDir::open(&settings.node, disk, ids(3), machine, of_run.log_place)?;

@@ -122,7 +122,7 @@ async fn alone<R>(
 }
 
 pub(crate) async fn txn(call: &Call, request: &TxnRequest) -> Result<Answer<TxnResponse>, Status> {
-    let max_operations = call.node.max_txn_operations.get().copied().unwrap_or(txn::MAX_OPERATIONS);
+    let max_operations = call.node.settings.max_txn_operations;
     let op = txn::operation(request, max_operations)?;
     let consistency = consistency(call.view, txn::is_serializable(request));
 

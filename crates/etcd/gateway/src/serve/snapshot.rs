@@ -28,7 +28,7 @@ pub(crate) async fn save(call: Call, mut requests: RequestStream, mut sink: Sink
     // Each takes as much disk space as the data.
     let _alone = call.node.exporting.lock().await;
     let mut backup = client.backup(consistency).await.map_err(|error| call.failure(error))?;
-    let directory = call.node.spool.get().cloned().unwrap_or_else(std::env::temp_dir);
+    let directory = call.node.settings.spool.clone();
     let thread = &call.node.export_thread;
     let mut export = run_on(thread, move || tempfile::tempfile_in(&directory).map(Export::new)).await?;
     while let Some(piece) = backup.next().await.map_err(|error| call.failure(error))? {

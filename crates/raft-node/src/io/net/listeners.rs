@@ -6,7 +6,7 @@ use raft_replica::config::NodeConfig;
 use raft_replica::error::StartError;
 use raft_replica::server::handshake_rules::Serves;
 
-/// The sockets that a node listens on. Passing in bound sockets ([`Node::start_on`](crate::Node::start_on)) makes all
+/// The sockets that a node listens on. Passing in bound sockets ([`Network::bound`](crate::network::Network::bound)) makes all
 /// addresses of a cluster known before its first node starts, so that a test need not guess free ports:
 ///
 /// ```

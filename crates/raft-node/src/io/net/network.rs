@@ -10,12 +10,15 @@ use raft_replica::server::handshake_rules::Serves;
 
 use super::client_handle::ClientSlots;
 use super::deadline::Deadline;
+use super::listeners::Listeners;
 
 /// How a node's connections are made ([`Node::start_behind`](crate::Node::start_behind)). The default is plain TCP, which
 /// reaches other hosts only with [`NodeConfig::insecure`](crate::NodeConfig::insecure).
 #[derive(Default)]
 #[non_exhaustive]
 pub struct Network {
+    /// Sockets that are bound already. [`NodeConfig::listen`](crate::NodeConfig::listen) and `peer_listen` are then ignored.
+    pub listeners: Option<Listeners>,
     /// Receives each accepted connection first, and decides which hosts are served. A node with a router listens already while it recovers.
     pub router: Option<Arc<dyn Router>>,
     /// A further socket, for the router's own protocols alone.
@@ -45,6 +48,12 @@ pub struct Network {
 }
 
 impl Network {
+    /// Plain TCP on sockets that are bound already.
+    #[must_use]
+    pub fn bound(listeners: impl Into<Listeners>) -> Self {
+        Self { listeners: Some(listeners.into()), ..Self::default() }
+    }
+
     /// Encrypts all connections between the nodes, and admits only peers that `encryption` trusts. The crate `raft-tls` has one.
     #[must_use]
     pub fn encrypted(encryption: impl Encryption + 'static) -> Self {

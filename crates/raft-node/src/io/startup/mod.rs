@@ -36,7 +36,7 @@ use super::net::context::AcceptContext;
 use super::net::departure::{Departure, UntilDropped};
 use super::net::dial::PeerDialer;
 use super::net::handshake::LoopEntry;
-use super::net::listeners::{Further, Listeners, with_port};
+use super::net::listeners::{Further, with_port};
 use super::net::network::Network;
 use super::net::other_hosts::WithinHost;
 use super::net::peer_links::PeerLinkRegistry;
@@ -72,7 +72,6 @@ struct Io<M> {
 }
 
 pub(crate) fn start<M: StateMachine, S: Service<M>>(
-    listeners: Option<Listeners>,
     network: Network,
     mut config: NodeConfig,
     machine: M,
@@ -91,7 +90,7 @@ pub(crate) fn start<M: StateMachine, S: Service<M>>(
         for_clients: network.client_listeners,
         for_peers: network.peer_listeners,
     };
-    let mut unbound = Unbound { listeners, further, serves_clients: service.serves_clients() };
+    let mut unbound = Unbound { listeners: network.listeners, further, serves_clients: service.serves_clients() };
     unbound.learn_own_port(&mut config)?;
 
     let has_router = network.router.is_some();

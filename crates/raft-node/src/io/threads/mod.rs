@@ -6,6 +6,7 @@ pub(super) mod machine;
 mod remover;
 pub(super) mod snapshots;
 
+use raft_replica::machine::kind::{durable_of, typed_of};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{SyncSender, TrySendError};
@@ -60,7 +61,7 @@ impl<M: StateMachine> Threads<M> {
     ) -> Result<Self, StartError> {
         let identity = storage.identity();
         let log = LogReader::new(disk.clone(), identity);
-        let durable = machine.durable().map(|machine| MachineWorker { machine, disk: disk.clone(), identity });
+        let durable = durable_of(machine).map(|machine| MachineWorker { machine, disk: disk.clone(), identity });
 
         let denied = |what| move |source| StartError::system(what, source);
         raft_net::start_resolver().map_err(denied("the threads for name lookups"))?;
@@ -68,7 +69,7 @@ impl<M: StateMachine> Threads<M> {
         let writer = log_writer::start(storage, logger.clone()).map_err(denied("the disk's thread"))?;
         let snapshots = snapshots::start(snapshots).map_err(denied("the snapshots' thread"))?;
         let reader = log_reader::start(log).map_err(denied("the thread that reads the log"))?;
-        let machine = if machine.typed().is_some() { machine::start_typed() } else { machine::start(durable) };
+        let machine = if typed_of(machine).is_some() { machine::start_typed() } else { machine::start(durable) };
         let machine = machine.map_err(denied("the state machine's threads"))?;
 
         let jobs = JobQueues {

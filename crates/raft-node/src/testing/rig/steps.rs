@@ -1,12 +1,12 @@
 //! What the threads and links of the servers do next, and the clock.
 
+use raft_replica::machine::kind::durable_of;
 use std::time::Duration;
 
 use raft_core::{Instant, NodeId};
 use raft_replica::disk::jobs::{MachineDone, MachineJob};
 use raft_replica::disk::machine_worker::{MachineWorker, Progress};
 use raft_replica::error::NodeError;
-use raft_replica::machine::StateMachine;
 use raft_replica::replica::Completion;
 use raft_replica::server::event::Event;
 use raft_storage::{FileCheck, LogReader, WriteError};
@@ -141,7 +141,7 @@ impl<P: Program> Rig<P> {
     }
 
     fn machine_worker(&mut self, id: NodeId) -> Option<MachineWorker<raft_storage::MemDisk>> {
-        let machine = self.replica(id).machine().durable()?;
+        let machine = durable_of(self.replica(id).machine())?;
         Some(MachineWorker {
             machine,
             identity: self.running(id).storage.identity(),

@@ -1,6 +1,7 @@
 //! What the probes, `raftd_server_is_ready` and `raftctl` say of each fault. Monitoring depends on it, so it is stated literally.
 
-use kv_service::{ClientService, KvMachine, ServiceLimits};
+use kv_service::{ClientService, KvMachine, ServiceSettings};
+use raft_node::network::Network;
 use raft_node::{Node, NodeConfig};
 
 use super::*;
@@ -83,8 +84,9 @@ fn begin_term(node: &mut NodeSample) {
 
 async fn healthy() -> NodeSample {
     let folder = tempfile::tempdir().unwrap();
-    let service = ClientService::new(ServiceLimits::default());
-    let node = Node::start_with_service(NodeConfig::alone(folder.path()), KvMachine::new(), service).unwrap();
+    let service = ClientService::new(ServiceSettings::default());
+    let node =
+        Node::start_behind(Network::default(), NodeConfig::alone(folder.path()), KvMachine::new(), service).unwrap();
     node.handle().wait_for_leader().await.unwrap();
 
     let sample = NodeSample::take(&node.handle()).await.unwrap();

@@ -26,7 +26,7 @@ use raft_storage::{Formation, MemDisk, Options, Storage};
 
 use super::*;
 use crate::machine::KvMachine;
-use crate::{ClientService, ServiceLimits};
+use crate::{ClientService, ServiceSettings};
 
 type Verdict = Result<Option<AuthResponse>, RequestErrorKind>;
 
@@ -85,8 +85,8 @@ impl Lone {
         accepts_plaintext: bool,
     ) -> Self {
         let id = NodeId::new(1).unwrap();
-        let service = ClientService::new(ServiceLimits::default()).with_users(initial_root, None);
-        let mut service = service.with_wall_clock(|| WALL.get());
+        let settings = ServiceSettings { initial_root, wall_clock: Some(|| WALL.get()), ..ServiceSettings::default() };
+        let mut service = ClientService::new(settings);
         let (jobs, config) = (service.password_jobs(), NodeConfig::new(id, "", "a:1".to_owned()));
         let randomness = Randomness { seed: 1, ids: Options::new(id).random };
 

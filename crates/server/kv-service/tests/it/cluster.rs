@@ -1,7 +1,7 @@
 //! The test cluster of `raft-node`, with the store and its service.
 
 use bytes::Bytes;
-use kv_service::{ClientService, KvMachine, ServiceLimits};
+use kv_service::{ClientService, KvMachine, ServiceLimits, ServiceSettings};
 use kv_store::api::{Request, RequestBody};
 use kv_store::{ClientId, Command, Principal, SessionHeader, Stamp};
 use raft_core::NodeId;
@@ -26,7 +26,8 @@ impl Program for Database {
 
     /// A watch waits after each frame until the test reports it as written.
     fn launch(&mut self, _: NodeId, _: &Host) -> (KvMachine, ClientService) {
-        (KvMachine::new(), ClientService::new(ServiceLimits { unwritten_bytes: 1, ..ServiceLimits::default() }))
+        let limits = ServiceLimits { unwritten_bytes: 1, ..ServiceLimits::default() };
+        (KvMachine::new(), ClientService::new(ServiceSettings { limits, ..ServiceSettings::default() }))
     }
 }
 

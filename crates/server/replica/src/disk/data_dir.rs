@@ -1,5 +1,7 @@
 //! Opens a server's data directory and restores the state machine from its latest snapshot.
 
+use crate::machine::kind::{durable_of, typed_of};
+use crate::machine::tuning::Tuning;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use raft_core::{Entry, HardState, LogIndex, Payload, Snapshot};
@@ -96,7 +98,7 @@ impl<D: Disk + Clone, M: StateMachine> DataDir<D, M> {
             let resumption = match (state, latest) {
                 (Ok(State::Initial), _) => None,
                 (Ok(State::Restored(mut restored)), latest) => {
-                    if restored.typed().is_some_and(|typed| typed.doubtful_field().is_some()) {
+                    if typed_of(&mut restored).is_some_and(|typed| typed.doubtful_field().is_some()) {
                         raft_storage::set_aside(
                             disk.clone(),
                             latest.map(|latest| latest.last).unwrap_or_default(),
@@ -125,7 +127,7 @@ impl<D: Disk + Clone, M: StateMachine> DataDir<D, M> {
             };
 
             recovered.damage = damage;
-            if let Some(level) = M::level_of_reused_segments() {
+            if let Some(level) = M::tuning().level_of_reused_segments() {
                 storage.reuse_segments_from(level);
             }
             return Ok(Self { storage, recovered, log_place, outline, snapshots, machine, levels, resumption });
@@ -176,7 +178,7 @@ fn read_state<D: Disk + Clone, M: StateMachine>(
     snapshots: &mut SnapshotWorker<D>,
     latest: Option<&Snapshot>,
 ) -> Result<State<M>, StartError> {
-    if let Some(durable) = machine.durable() {
+    if let Some(durable) = durable_of(machine) {
         let mut files = Snapshots::new(disk.clone(), storage.identity());
         let resumption = resume(&durable, &mut files, storage.formation(), latest)?;
         return Ok(State::Durable(resumption));
@@ -198,7 +200,7 @@ fn check_kind<M: StateMachine>(machine: &M, entries: &[Entry]) -> Result<(), Sta
         Payload::Noop | Payload::Configuration(_) => None,
     });
 
-    if machine.durable().is_some() && are_calls(commands) {
+    if durable_of(machine).is_some() && are_calls(commands) {
         let reason = "the data directory is that of an `App`; move its state with `backup::restore_as_durable`";
         return Err(StartError::Machine(reason.into()));
     }

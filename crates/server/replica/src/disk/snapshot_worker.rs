@@ -9,6 +9,7 @@ use raft_storage::{Disk, DiskFile, Identity, ScrubOutcome, Scrubber, SnapshotRea
 
 use crate::disk::jobs::{SnapshotDone, SnapshotJob};
 use crate::error::RestoreFailure;
+use crate::machine::kind::Kind;
 use crate::machine::{RestoreError, StateMachine, check_covered};
 
 /// The maximum size of a leader's snapshot: far more than any memory, far less than a faulty leader could send.
@@ -121,7 +122,7 @@ impl<D: Disk> SnapshotWorker<D> {
 
     fn append<M: StateMachine>(&mut self, chunk: &Bytes) -> SnapshotDone<M> {
         let Some((snapshot, mut writer)) = self.writer.take() else { return SnapshotDone::Written };
-        if M::has_small_snapshots() {
+        if matches!(M::KIND, Kind::Small) {
             self.chunks.push(chunk.clone());
         }
 
@@ -140,7 +141,7 @@ impl<D: Disk> SnapshotWorker<D> {
     fn finish<M: StateMachine>(&mut self) -> SnapshotDone<M> {
         let Some((snapshot, writer)) = self.writer.take() else { return SnapshotDone::Written };
 
-        if M::has_small_snapshots()
+        if matches!(M::KIND, Kind::Small)
             && let Err(error) = check_machine::<M>(snapshot.last, &mut self.chunks.drain(..))
         {
             self.files.abandon(writer);
@@ -192,7 +193,7 @@ pub fn check_machine<M: StateMachine>(
     last: LogPosition,
     chunks: &mut dyn Iterator<Item = Bytes>,
 ) -> Result<(), RestoreError> {
-    check_covered(last, M::check_applied_index(chunks)?)
+    check_covered(last, M::check(chunks)?)
 }
 
 /// Restores the state machine from a snapshot.

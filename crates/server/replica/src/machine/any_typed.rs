@@ -47,6 +47,15 @@ pub trait AnyTyped {
     }
 }
 
+/// What a typed machine needs of its node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Need {
+    /// Commands wait for a higher feature level, so the leader should not wait for the next regular comparison of states.
+    HigherLevel,
+    /// The machine cannot apply the next command, for this reason.
+    Stop(String),
+}
+
 /// What an app is lent for.
 #[derive(Debug)]
 pub enum Purpose {

@@ -23,6 +23,6 @@ pub enum Class {
     /// proposer must stop accepting work then.
     Accepted,
     /// It gives something back, such as a lock. It overtakes the ordinary commands, except those of its own sender with
-    /// which it shares a [subject](crate::machine::StateMachine::subjects). Its sender's later commands stay behind it.
+    /// which it shares a [subject](crate::machine::tuning::Tuning::subjects). Its sender's later commands stay behind it.
     Release,
 }

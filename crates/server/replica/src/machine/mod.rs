@@ -7,9 +7,11 @@ pub mod durable;
 pub mod envelope;
 pub mod feature_levels;
 pub mod field_sums;
+pub mod kind;
 pub mod label;
 pub mod panics;
 pub mod printable;
+pub mod tuning;
 pub mod unchecked;
 
 use std::io;
@@ -17,10 +19,9 @@ use std::io;
 use bytes::Bytes;
 use raft_core::{ClusterTime, LogIndex, LogPosition};
 
-use crate::machine::any_typed::AnyTyped;
-use crate::machine::durable::machine::SharedMachine;
 use crate::machine::feature_levels::FeatureLevels;
-use crate::machine::label::Label;
+use crate::machine::kind::{Kind, typed_of};
+use crate::machine::tuning::{Tuning, Untuned};
 
 /// A deterministic state machine.
 ///
@@ -68,63 +69,6 @@ pub trait StateMachine: Send + Sized + 'static {
 
     // --- methods with a default ----------------------------------------------------------------------------------
 
-    /// Applies a slice of the command at `index`, of about `effort` units ([`StateMachine::last_effort`]). Returns `None` if the
-    /// command is not finished. The node then sends its heartbeats and serves reads, and calls it again with the same command
-    /// before any later one.
-    ///
-    /// Between two slices the machine must show readers the state before the command, and continue the snapshots that were begun
-    /// before it. No snapshot begins there, and no state hash is taken. Replicas slice a command differently, so its result must
-    /// not depend on that.
-    ///
-    /// Default: applies the whole command.
-    fn apply_slice(
-        &mut self,
-        index: LogIndex,
-        stamp: ClusterTime,
-        command: &Bytes,
-        _effort: usize,
-    ) -> Option<Self::Reply> {
-        Some(self.apply(index, stamp, command))
-    }
-
-    /// Announces some dozen commands that are applied next. A machine that is larger than the processor's caches can load
-    /// what they need all at once.
-    ///
-    /// Default: does nothing.
-    fn prefetch<'a>(&self, _commands: impl Iterator<Item = &'a Bytes>) {}
-
-    /// The cost of the command or slice that was applied last, in units of a small write. After about 1,000 units the node looks
-    /// for new events, so that long commands do not delay heartbeats. It also does so after five milliseconds of commands.
-    ///
-    /// Default: 1.
-    fn last_effort(&self) -> usize {
-        1
-    }
-
-    /// Whether [`StateMachine::sweep`] has memory to free. Asked in each iteration of the event loop.
-    ///
-    /// Default: `false`.
-    fn has_garbage(&self) -> bool {
-        false
-    }
-
-    /// Frees memory that the state does not need any more, for about `effort` units, and returns how many bytes. Called while there
-    /// is nothing to apply. Replicas do that at different moments, so it must not change the state.
-    ///
-    /// Default: does nothing.
-    fn sweep(&mut self, _effort: usize) -> u64 {
-        0
-    }
-
-    /// A leader's snapshot is about to replace this machine. Moves the bulk of its memory to a machine that the node drops before
-    /// it restores the snapshot, so that it never holds two states. Until then it applies nothing and allows no read. A service
-    /// that reads the machine unasked must check [`Access::is_restoring`](crate::server::access::Access::is_restoring).
-    ///
-    /// Default: `None`, the state is dropped afterwards.
-    fn vacate(&mut self) -> Option<Self> {
-        None
-    }
-
     /// The feature levels that this version of the machine supports. Asked once, of the machine that a node is started
     /// with.
     ///
@@ -139,58 +83,6 @@ pub trait StateMachine: Send + Sized + 'static {
     ///
     /// Default: does nothing, for a machine that has had one version.
     fn raise_feature_level(&mut self, _level: u32) {}
-
-    /// The expected cost of `command`, in the units of [`StateMachine::last_effort`]. Every replica has to apply what
-    /// is in the log. So the leader measures how much cost it completes in a moment, and appends no more than that. It
-    /// answers [`Failure::Overloaded`](crate::messages::answer::Failure::Overloaded) to the commands that would wait beyond their timeout.
-    ///
-    /// Default: 1.
-    fn expected_effort(&self, _command: &Bytes) -> usize {
-        1
-    }
-
-    /// What admission must know of `command`.
-    fn label(_command: &Bytes) -> Label {
-        Label::default()
-    }
-
-    /// Hashes of what `command` may change. One sender's commands with a common subject keep their order.
-    fn subjects(_command: &Bytes) -> Vec<u64> {
-        Vec::new()
-    }
-
-    /// The feature level from which its log reuses the files of compacted segments. Versions up to 0.1.5 of this crate cannot
-    /// read such a log, so no program that was built with one may support that level.
-    fn level_of_reused_segments() -> Option<u32> {
-        None
-    }
-
-    /// The machine that does the work of a `Durable`.
-    fn durable(&self) -> Option<SharedMachine> {
-        None
-    }
-
-    /// What only a `Typed` machine can do.
-    fn typed(&mut self) -> Option<&mut dyn AnyTyped> {
-        None
-    }
-
-    /// Whether a snapshot is small enough to stay in memory, and to be [checked](StateMachine::check) before it is stored.
-    fn has_small_snapshots() -> bool {
-        false
-    }
-
-    /// What the machine needs of its node, if anything.
-    fn need(&self) -> Option<&Need> {
-        None
-    }
-
-    /// What a recording shows of `command`.
-    ///
-    /// Default: only that it is a command.
-    fn describe_command(_command: &Bytes) -> raft_view::Command {
-        raft_view::Command::new("command")
-    }
 
     /// The index of the last applied command, also after [`StateMachine::restore`]. A snapshot whose state is ahead of
     /// its last included entry is corrupt: the following entries would be applied twice. For the same reason, a node without
@@ -221,35 +113,26 @@ pub trait StateMachine: Send + Sized + 'static {
         Ok(self.snapshot_chunk(snapshot, budget_bytes))
     }
 
-    /// Checks that [`StateMachine::restore`] accepts these chunks. A leader's snapshot is checked before it replaces
-    /// the log.
+    /// Checks that [`StateMachine::restore`] accepts these chunks, and returns the [`StateMachine::applied_index`] of the machine
+    /// in them. A leader's snapshot is checked before it replaces the log.
     ///
     /// Default: restores a machine and drops it.
     ///
     /// # Errors
     /// Like [`StateMachine::restore`].
-    fn check(chunks: &mut dyn Iterator<Item = Bytes>) -> Result<(), RestoreError> {
-        Self::restore(chunks).map(drop)
+    fn check(chunks: &mut dyn Iterator<Item = Bytes>) -> Result<Option<LogIndex>, RestoreError> {
+        Self::restore(chunks).map(|machine| machine.applied_index())
     }
 
-    /// Like [`StateMachine::check`], and returns the [`StateMachine::applied_index`] of the machine in these chunks.
+    /// What helps the node to stay responsive with long commands, a large state, or too many requests.
     ///
-    /// Default: checks them and returns `None`.
-    ///
-    /// # Errors
-    /// Like [`StateMachine::restore`].
-    fn check_applied_index(chunks: &mut dyn Iterator<Item = Bytes>) -> Result<Option<LogIndex>, RestoreError> {
-        Self::check(chunks).map(|()| None)
+    /// Default: nothing, which suits a machine whose commands are all short.
+    fn tuning() -> impl Tuning<Self> {
+        Untuned
     }
-}
 
-/// What a machine needs of its node.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Need {
-    /// Commands wait for a higher feature level, so the leader should not wait for the next regular comparison of states.
-    HigherLevel,
-    /// The machine cannot apply the next command, for this reason.
-    Stop(String),
+    /// Where the machine does its work. Only `Typed`, `Small` and `Durable` set it.
+    const KIND: Kind<Self> = Kind::Plain;
 }
 
 /// Why a snapshot cannot be restored.
@@ -276,7 +159,7 @@ impl RestoreError {
 pub fn replace_by_restored<M: StateMachine>(machine: &mut M, restored: M) {
     let previous = std::mem::replace(machine, restored);
 
-    if let Some(typed) = machine.typed() {
+    if let Some(typed) = typed_of(machine) {
         typed.take_over(Box::new(previous));
     }
 }

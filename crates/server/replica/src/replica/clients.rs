@@ -1,5 +1,6 @@
 //! The requests of clients: each is added to the table of pending requests, and answered exactly once.
 
+use crate::machine::tuning::Tuning;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -74,7 +75,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         deadline: Instant,
     ) {
         let command = if let Requester::Client(_) = requester { self.sign(command) } else { command };
-        let label = M::label(&command);
+        let label = M::tuning().label(&command);
         let (sender, number) = match (client, &requester) {
             (Some((name, number)), _) => (Sender::Client(name), number),
             (None, Requester::Client(_)) => (Sender::Session { follower: None, session: label.session }, 0),
@@ -85,7 +86,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         let Some(request) = self.admit(Kind::Command, Some(&command), requester, deadline) else { return };
 
         // A follower forwards the command and leaves it to the leader to estimate its cost.
-        let effort = if self.shared.is_leader() { self.machine.expected_effort(&command) } else { 0 };
+        let effort = if self.shared.is_leader() { M::tuning().expected_effort(&self.machine, &command) } else { 0 };
         let ticket = Ticket::new(request, label, command.len(), effort);
 
         let queued = QueuedCommand { ticket, command, sender, number, route, arrived: self.shared.now, deadline };
@@ -300,7 +301,7 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     /// Begins to stop: new requests are rejected, pending ones may still be answered. A leader first transfers its
     /// leadership, and requests that arrive during the transfer go to the new leader.
-    pub fn stop(&mut self, now: Instant) {
+    pub(crate) fn stop(&mut self, now: Instant) {
         self.shared.now = now;
         self.shared.is_stopping = true;
 
@@ -316,12 +317,12 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     /// Whether a stopping server may end: no request is pending, and no leadership transfer.
-    pub fn is_drained(&self) -> bool {
+    pub(crate) fn is_drained(&self) -> bool {
         self.pending_requests() == 0 && !self.is_transferring()
     }
 
     /// Answers every pending request, as the server stops now.
-    pub fn abandon_requests(&mut self) {
+    pub(crate) fn abandon_requests(&mut self) {
         self.requests.commands.admission.refuse_waiting(&mut self.shared, Failure::Stopping);
         self.membership.refuse_waiting(&mut self.shared);
         self.answer_requests();

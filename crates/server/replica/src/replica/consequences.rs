@@ -40,7 +40,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             }
             Effect::SnapshotInstalled { last } => {
                 self.begin_restore(last);
-                self.log(term, effect);
+                self.report_effect(term, effect);
             }
             Effect::SnapshotWanted { at_least } => self.snapshots.require(at_least),
             Effect::SnapshotRefused { last } => {
@@ -55,31 +55,31 @@ impl<M: StateMachine, W> Replica<M, W> {
             }
             Effect::RoleChanged { to, reason, .. } => {
                 self.leader_changes.handle_role(shared, term, to, reason);
-                self.log(term, effect);
+                self.report_effect(term, effect);
             }
             Effect::LeaderKnown { leader } => {
                 self.leader_changes.handle_leader_known(term, leader);
-                self.log(term, effect);
+                self.report_effect(term, effect);
             }
             Effect::ConfigurationChanged { ref configuration, .. } => {
                 self.membership.note_configuration(configuration);
                 self.membership.note_change();
-                self.log(term, effect);
+                self.report_effect(term, effect);
                 self.membership.check_hold(&mut self.shared);
             }
             Effect::Recovered { .. } => {
                 self.log_repair.finish();
-                self.log(term, effect);
+                self.report_effect(term, effect);
             }
             Effect::TransferFailed { reason } => {
                 self.requests.transfers.handle_failure(shared, reason);
-                self.log(term, effect);
+                self.report_effect(term, effect);
             }
             Effect::Misbehaved { .. } => {
                 shared.counters.misbehaviours += 1;
-                self.log(term, effect);
+                self.report_effect(term, effect);
             }
-            Effect::HandsOver { .. } => self.log(term, effect),
+            Effect::HandsOver { .. } => self.report_effect(term, effect),
             // `apply_committed` applies committed entries within the budget of an iteration.
             Effect::Committed { .. }
             // The step itself returned these (`Shared::propose`, `Shared::change_configuration`).
@@ -90,7 +90,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
     }
 
-    fn log(&mut self, term: Term, effect: Effect) {
+    fn report_effect(&mut self, term: Term, effect: Effect) {
         self.shared.events.push(NodeEvent::Protocol { term, effect });
     }
 

@@ -117,7 +117,7 @@ impl Health {
 
 impl<M: StateMachine, W> Replica<M, W> {
     /// For how long this server has known no leader; `None` if it knows one.
-    pub(crate) fn time_without_leader(&self) -> Option<Duration> {
+    pub fn time_without_leader(&self) -> Option<Duration> {
         let now = self.shared.now;
         self.leader().is_none().then(|| now.since(self.health.leaderless_since.unwrap_or(now)))
     }

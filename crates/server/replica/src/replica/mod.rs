@@ -19,6 +19,7 @@ mod leadership;
 mod log;
 mod membership;
 mod peers;
+mod queries;
 mod recording;
 mod requests;
 mod rollback;
@@ -29,6 +30,7 @@ mod start;
 mod status;
 pub mod work;
 
+use crate::machine::kind::need_of;
 use std::time::Duration;
 
 pub use raft_core::PeerIdentity;
@@ -72,11 +74,12 @@ pub(crate) use self::start::Stored;
 pub use self::status::{MemberStatus, Status};
 use self::work::Work;
 use crate::disk::jobs::{DiskCompletion, SnapshotDone, SnapshotJob};
-use crate::machine::{Need, StateMachine};
+use crate::machine::StateMachine;
+use crate::machine::any_typed::Need;
 use crate::messages::answer::{Answer, Failure};
 use crate::observe::recorder::{Observation, Recorder};
 
-/// How much work a slice of a command does ([`StateMachine::last_effort`]), and how much is read in one iteration of the
+/// How much work a slice of a command does ([`last_effort`](crate::machine::tuning::Tuning::last_effort)), and how much is read in one iteration of the
 /// event loop: a few milliseconds each.
 pub(crate) const MAX_EFFORT_PER_ITERATION: usize = 1_000;
 /// After this much work an iteration applies no further command. So the clients handle the first replies of a large batch while
@@ -144,7 +147,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     /// When [`Replica::tick`] is next due.
-    pub fn next_wakeup(&self) -> Instant {
+    pub(crate) fn next_wakeup(&self) -> Instant {
         if self.can_apply() || self.can_sweep() || self.requests.has_batch(&self.shared) {
             return IMMEDIATELY;
         }
@@ -167,7 +170,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     /// Handles the passing of time. `draw` returns a random number, needed at most once in a cluster's life.
-    pub fn tick(&mut self, now: Instant, draw: &mut dyn FnMut() -> u128) {
+    pub(crate) fn tick(&mut self, now: Instant, draw: &mut dyn FnMut() -> u128) {
         self.shared.now = now;
         self.begin_iteration();
 
@@ -187,7 +190,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.succession.report_if_due(&mut self.shared);
         self.succession.transfer_if_due(&mut self.shared);
 
-        if self.machine.need() == Some(&Need::HigherLevel) {
+        if need_of(&self.machine) == Some(&Need::HigherLevel) {
             self.compare_states_soon();
         }
         if self.state_check.tick(&self.shared) {

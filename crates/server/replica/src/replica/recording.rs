@@ -10,7 +10,7 @@ use crate::machine::StateMachine;
 
 impl<M: StateMachine, W> Replica<M, W> {
     /// Returns a header and the requested events. The server records for three seconds after each call.
-    pub fn read_events(&mut self, now: Instant, request: Request) -> Vec<Event> {
+    pub(crate) fn read_events(&mut self, now: Instant, request: Request) -> Vec<Event> {
         self.shared.now = now;
         let Config { heartbeat_interval, election_timeout_min, election_timeout_max, .. } = self.shared.config.protocol;
         let milliseconds = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);

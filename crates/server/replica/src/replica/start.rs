@@ -1,5 +1,6 @@
 //! The start of a replica: from what its disk holds, and with its settings.
 
+use crate::machine::tuning::Tuning;
 use raft_core::{ClusterTime, Configuration, Entry, HardState, Instant, LogIndex, NodeId, Raft, Restored};
 use raft_storage::{Corruption, Disk, Formation, Storage};
 
@@ -65,7 +66,8 @@ impl<M: StateMachine, W> Replica<M, W> {
 
         let formed = restore_protocol(&config, formation, restored, outline, now)?;
         let clock = ClusterClock::new(last_stamp, now);
-        let mut shared = Shared::new(config, formed, applied, clock, M::describe_command, now);
+        let mut shared =
+            Shared::new(config, formed, applied, clock, |command| M::tuning().describe_command(command), now);
         shared.applied_stamp = applied_stamp;
         shared.is_log_on_disk = outline.is_some();
 
@@ -87,7 +89,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             answers: Vec::new(),
             forming,
             contest: Contest::default(),
-            requests: Requests::new(&shared.config.protocol, M::subjects),
+            requests: Requests::new(&shared.config.protocol, |command| M::tuning().subjects(command)),
             membership: Membership::new(now),
             snapshots: Snapshots::new(now),
             catch_ups: CatchUps::default(),

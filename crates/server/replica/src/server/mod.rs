@@ -20,6 +20,7 @@ pub mod service;
 pub mod start;
 pub mod waiter;
 
+use crate::machine::kind::need_of;
 use raft_core::Instant;
 
 use self::access::Access;
@@ -31,7 +32,8 @@ use self::service::Service;
 use self::start::Randomness;
 use self::waiter::Waiter;
 use crate::error::NodeError;
-use crate::machine::{Need, StateMachine};
+use crate::machine::StateMachine;
+use crate::machine::any_typed::Need;
 use crate::messages::replies::Replies;
 use crate::replica::work::{Next, Search, Work};
 use crate::replica::{IMMEDIATELY, Replica};
@@ -171,7 +173,7 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
         work.log_reads = self.replica.take_log_reads();
         work.search = self.advance_search();
 
-        work.next = match self.replica.machine().need() {
+        work.next = match need_of(self.replica.machine()) {
             Some(Need::Stop(reason)) => Next::Fail(NodeError::Machine(reason.clone().into())),
             Some(Need::HigherLevel) | None if self.replica.must_discard_identity() => {
                 Next::Fail(NodeError::DiskOutdated)

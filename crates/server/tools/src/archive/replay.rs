@@ -11,6 +11,7 @@ use kv_store::FEATURE_LEVEL;
 use kv_store::protocol::{EntryContent, EntryMark};
 use raft_core::{ClusterTime, LogIndex};
 use raft_node::StateMachine;
+use raft_node::machines::Tuning;
 
 use super::catalog::Catalog;
 use super::name::{BaseName, Name};
@@ -107,10 +108,13 @@ impl<'a> Replay<'a> {
         self.check_repeated(name, page.previous)?;
         let mut index = page.previous.index;
         for entries in page.entries.chunks(PREFETCHED_ENTRIES) {
-            self.machine.prefetch(entries.iter().filter_map(|entry| match &entry.content {
-                EntryContent::Command(command) => Some(command),
-                EntryContent::Noop | EntryContent::FeatureLevel(_) => None,
-            }));
+            KvMachine::tuning().prefetch(
+                &self.machine,
+                entries.iter().filter_map(|entry| match &entry.content {
+                    EntryContent::Command(command) => Some(command),
+                    EntryContent::Noop | EntryContent::FeatureLevel(_) => None,
+                }),
+            );
             for copied in entries {
                 index += 1;
                 let entry = EntryMark { index, term: copied.term, stamp: copied.stamp };
@@ -125,8 +129,8 @@ impl<'a> Replay<'a> {
             }
         }
         // A node does that in its idle moments.
-        while self.machine.has_garbage() {
-            self.machine.sweep(1 << 16);
+        while KvMachine::tuning().has_garbage(&self.machine) {
+            KvMachine::tuning().sweep(&mut self.machine, 1 << 16);
         }
 
         if page.state_hash.is_some() && index == self.last.index {

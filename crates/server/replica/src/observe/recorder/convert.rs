@@ -11,7 +11,7 @@ use raft_view::{self as view, Command, Kind, Members, Position, Role, Run, Word}
 
 use crate::messages::peer::PeerMessage;
 
-/// [`crate::StateMachine::describe_command`].
+/// [`describe_command`](crate::machine::tuning::Tuning::describe_command).
 pub(crate) type Describe = fn(&Bytes) -> Command;
 
 pub(super) fn microseconds(duration: Duration) -> u64 {

@@ -1,5 +1,6 @@
 //! Compares this server's state with those of the others, and stops using one that is wrong.
 
+use crate::machine::kind::typed_of;
 use raft_core::{Input, LogIndex};
 
 use super::runner::Hashes;
@@ -12,7 +13,7 @@ use crate::replica::integrity::state_check::{Finding, Versions};
 
 impl<M: StateMachine, W> Replica<M, W> {
     /// Lets a leader compare the states within a second, as a request waits for the feature level that follows.
-    pub fn compare_states_soon(&mut self) {
+    pub(crate) fn compare_states_soon(&mut self) {
         self.state_check.hurry();
     }
 
@@ -37,7 +38,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     pub(in crate::replica) fn begin_comparison(&mut self, index: LogIndex) {
         let mut versions = Versions::default();
         if self.runner.as_dyn().hashes(&self.machine) == Hashes::OfOneVersion {
-            versions.unchecked = self.machine.typed().map(|typed| typed.unchecked());
+            versions.unchecked = typed_of(&mut self.machine).map(|typed| typed.unchecked());
             versions.others = self.membership.other_versions(&self.shared);
         }
 

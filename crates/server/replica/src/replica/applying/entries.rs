@@ -1,11 +1,14 @@
 //! Applies committed commands (§3.5), and serves lease reads (§6.4.1).
 
+use crate::machine::kind::need_of;
+use crate::machine::tuning::Tuning;
 use std::time::Duration;
 
 use raft_core::{Entry, Instant, LogIndex, Payload, Raft, Term};
 
 use super::runner::Applied;
-use crate::machine::{Need, StateMachine};
+use crate::machine::StateMachine;
+use crate::machine::any_typed::Need;
 use crate::observe::recorder::Observation;
 use crate::replica::shared::Formed;
 use crate::replica::{REPLY_BYTES_PER_EFFORT, Replica};
@@ -23,7 +26,7 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     /// A machine that has stopped may have applied half of a command.
     pub(crate) fn is_machine_readable(&self) -> bool {
-        !self.is_lent() && !matches!(self.machine.need(), Some(Need::Stop(_)))
+        !self.is_lent() && !matches!(need_of(&self.machine), Some(Need::Stop(_)))
     }
 
     /// Applies committed entries within the budget of this iteration. A restarted server has its whole log to apply,
@@ -61,12 +64,12 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     /// Whether the machine has memory to free, and nothing better to do.
     pub(in crate::replica) fn can_sweep(&self) -> bool {
-        !self.shared.has_more_to_apply() && self.shared.is_state_usable() && self.machine.has_garbage()
+        !self.shared.has_more_to_apply() && self.shared.is_state_usable() && M::tuning().has_garbage(&self.machine)
     }
 
     pub(in crate::replica) fn sweep(&mut self) {
         if self.can_sweep() {
-            self.snapshots.note_freed(self.machine.sweep(self.slice_effort));
+            self.snapshots.note_freed(M::tuning().sweep(&mut self.machine, self.slice_effort));
         }
     }
 
@@ -76,10 +79,13 @@ impl<M: StateMachine, W> Replica<M, W> {
         let last = raft.commit_index().min(LogIndex(applied.0 + PREFETCHED_ENTRIES));
         let entries = self.evicted.to_apply(raft.log(), applied).take_while(|entry| entry.position.index <= last);
 
-        self.machine.prefetch(entries.filter_map(|entry| match &entry.payload {
-            Payload::Command(command) => Some(command),
-            Payload::Noop | Payload::Configuration(_) => None,
-        }));
+        M::tuning().prefetch(
+            &self.machine,
+            entries.filter_map(|entry| match &entry.payload {
+                Payload::Command(command) => Some(command),
+                Payload::Noop | Payload::Configuration(_) => None,
+            }),
+        );
 
         last
     }
@@ -122,7 +128,8 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.evicted.note_applied(index);
         self.log_copies.note_applied(position);
 
-        let effort = if let Some(Applied::Here(_)) = applied { self.machine.last_effort().max(1) } else { 1 };
+        let effort =
+            if let Some(Applied::Here(_)) = applied { M::tuning().last_effort(&self.machine).max(1) } else { 1 };
         let reply_bytes = self.requests.commands.handle_applied(&mut self.shared, position, applied);
         self.apply_budget = self.apply_budget.saturating_sub(effort + reply_bytes / REPLY_BYTES_PER_EFFORT);
     }
@@ -140,7 +147,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     }
 
     /// Until when the lease shows that the state machine has all that is committed, unless a later iteration says otherwise.
-    pub(crate) fn up_to_date_until(&self) -> Option<Instant> {
+    pub fn up_to_date_until(&self) -> Option<Instant> {
         let is_applied = self.shared.is_state_usable() && !self.shared.has_more_to_apply();
         self.shared.raft()?.lease_until().filter(|_| is_applied && !self.rollback_check.is_silent())
     }
@@ -152,7 +159,7 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     /// Starts a lease read: like [`Replica::lease`], after applying all committed entries. The leader also renews its
     /// lease.
-    pub fn use_lease(&mut self, now: Instant) -> Option<Term> {
+    pub(crate) fn use_lease(&mut self, now: Instant) -> Option<Term> {
         self.shared.now = now;
         self.renew_lease();
 

@@ -4,6 +4,7 @@
 //! An encoded state is read back before it becomes a snapshot. A small one is also tried out between snapshots, so that
 //! a developer learns of a faulty type at once.
 
+use crate::machine::kind::{need_of, typed_of};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -11,8 +12,9 @@ use raft_core::{Instant, LogIndex, LogPosition};
 
 use super::runner::{Hashes, Parts, Report, Runner};
 use crate::disk::jobs::{MachineDone, MachineJob, SnapshotDone};
+use crate::machine::StateMachine;
+use crate::machine::any_typed::Need;
 use crate::machine::any_typed::{AnyTyped, Product, Purpose, ReadBack, Returned};
-use crate::machine::{Need, StateMachine};
 use crate::observe::event::NodeEvent;
 use crate::replica::snapshot::Snapshots;
 
@@ -55,7 +57,7 @@ impl<M: StateMachine> Runner<M> for Lent<M> {
     /// Begins the loan that is due, if any.
     fn advance(&mut self, parts: &mut Parts<'_, M>) {
         let shared = &*parts.shared;
-        if shared.lent_since.is_some() || matches!(parts.machine.need(), Some(Need::Stop(_))) {
+        if shared.lent_since.is_some() || matches!(need_of(parts.machine), Some(Need::Stop(_))) {
             return;
         }
 
@@ -209,5 +211,5 @@ impl<M: StateMachine> Lent<M> {
 }
 
 fn typed<M: StateMachine>(machine: &mut M) -> &mut dyn AnyTyped {
-    machine.typed().expect("only a typed machine has this runner")
+    typed_of(machine).expect("only a typed machine has this runner")
 }

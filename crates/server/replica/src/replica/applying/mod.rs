@@ -17,6 +17,7 @@ mod lent;
 mod runner;
 mod snapshots;
 
+use crate::machine::kind::typed_of;
 use bytes::Bytes;
 
 use self::durable::Durable;
@@ -39,7 +40,7 @@ pub(super) enum AnyRunner<M> {
 impl<M: StateMachine> AnyRunner<M> {
     /// The runner for a machine in memory.
     pub(super) fn in_memory(machine: &mut M, has_threads: bool) -> Self {
-        if machine.typed().is_some() { Self::Lent(Lent::new(has_threads)) } else { Self::Inline(Inline) }
+        if typed_of(machine).is_some() { Self::Lent(Lent::new(has_threads)) } else { Self::Inline(Inline) }
     }
 
     fn as_dyn(&self) -> &dyn Runner<M> {
@@ -68,7 +69,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         let Some(Resumption { last, hash, checkpoint }) = resumption else {
             self.runner = AnyRunner::in_memory(&mut self.machine, has_threads);
 
-            let doubtful = self.machine.typed().and_then(|typed| typed.doubtful_field());
+            let doubtful = typed_of(&mut self.machine).and_then(|typed| typed.doubtful_field());
             self.shared.events.extend(doubtful.map(|path| NodeEvent::FieldDropped { path: path.to_owned() }));
             return Ok(());
         };
@@ -108,7 +109,7 @@ impl<M: StateMachine, W> Replica<M, W> {
     pub(super) fn sign(&mut self, command: Bytes) -> Bytes {
         let supported = self.supported_feature_levels().supported;
 
-        match self.machine.typed() {
+        match typed_of(&mut self.machine) {
             Some(typed) if self.shared.applied_level < supported => typed.sign(command, supported),
             Some(_) | None => command,
         }

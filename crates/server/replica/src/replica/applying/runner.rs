@@ -2,6 +2,7 @@
 //!
 //! The defaults are those of a machine that does everything on the node's thread. Another kind overrides what differs.
 
+use crate::machine::tuning::Tuning;
 use bytes::Bytes;
 use raft_core::{Entry, LogIndex, LogPosition, Snapshot};
 
@@ -69,7 +70,7 @@ pub(super) trait Runner<M: StateMachine> {
     }
 
     fn apply(&mut self, machine: &mut M, entry: &Entry, command: &Bytes, effort: usize) -> Applied<M::Reply> {
-        let reply = machine.apply_slice(entry.position.index, entry.stamp, command, effort);
+        let reply = M::tuning().apply_slice(machine, entry.position.index, entry.stamp, command, effort);
         reply.map_or(Applied::Partly, Applied::Here)
     }
 
@@ -122,7 +123,7 @@ pub(super) trait Runner<M: StateMachine> {
     fn begin_restore(&mut self, parts: &mut Parts<'_, M>, last: LogPosition) {
         // The old state is dropped first, so that the two are never in memory together.
         if parts.shared.restoring.is_some()
-            && let Some(old) = parts.machine.vacate()
+            && let Some(old) = M::tuning().vacate(parts.machine)
         {
             parts.snapshots.submit(SnapshotJob::Discard(Box::new(old)));
         }

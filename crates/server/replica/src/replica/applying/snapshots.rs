@@ -15,9 +15,9 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.runner.as_dyn().snapshot_flaw().map(|(_, reason)| reason)
     }
 
-    /// Why the last attempt to take a snapshot has failed, if it has.
-    pub(crate) fn snapshot_failure(&self) -> Option<&str> {
-        self.snapshots.failure.as_deref()
+    /// That flaw, or else why the last attempt to take a snapshot has failed, if it has.
+    pub fn snapshot_failure(&self) -> Option<&str> {
+        self.snapshot_flaw().or(self.snapshots.failure.as_deref())
     }
 
     /// Fails if a copy of the state at `covers` would not survive. A later state gets a new chance at once.

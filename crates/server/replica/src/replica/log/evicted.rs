@@ -215,7 +215,7 @@ impl Evicted {
 impl<M: StateMachine, W> Replica<M, W> {
     /// Evicts old entries from memory, and returns the reads of the log that are needed now. To be called at the end
     /// of an iteration. It does nothing if the whole log is kept in memory.
-    pub fn take_log_reads(&mut self) -> Vec<LogRead> {
+    pub(crate) fn take_log_reads(&mut self) -> Vec<LogRead> {
         let Shared { formed: Some(Formed { raft, .. }), applied, config, is_log_on_disk: true, .. } = &mut self.shared
         else {
             return Vec::new();

@@ -20,7 +20,7 @@ use super::ticket::{QueuedCommand, Sender};
 /// For each byte that goes out of turn, so many go in turn.
 const IN_TURN_FACTOR: u64 = 3;
 
-/// See [`crate::StateMachine::subjects`].
+/// See [`subjects`](crate::machine::tuning::Tuning::subjects).
 pub(in crate::replica) type SubjectsOf = fn(&Bytes) -> Vec<u64>;
 
 /// The share that a lane will have had after its first command, and the number of the turn.

@@ -22,7 +22,7 @@ pub(in crate::replica) struct Ticket {
 }
 
 impl Ticket {
-    /// `effort` is that of [`crate::StateMachine::expected_effort`].
+    /// `effort` is that of [`expected_effort`](crate::machine::tuning::Tuning::expected_effort).
     pub(in crate::replica) fn new(request: RequestId, label: Label, size_bytes: usize, effort: usize) -> Self {
         let effort = u64::from(u32::try_from(effort.max(1)).unwrap_or(u32::MAX));
         Self { request, label, size_bytes, cost: size_bytes as u64 + effort * BYTES_PER_EFFORT }
