@@ -52,11 +52,7 @@ mod call;
 mod client;
 mod config;
 mod error;
-#[doc(hidden)]
-pub mod file_kinds;
 mod net;
-#[doc(hidden)]
-pub mod undo_file;
 mod watch;
 
 pub use api::backup::{Backup, BackupPiece};

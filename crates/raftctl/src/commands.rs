@@ -1,5 +1,5 @@
 //! The table of commands. Each folder is a group of `help`, and each file holds a few related commands, from their rows to
-//! their output. The commands about `raftctl` itself are beside the folders.
+//! their output. The commands about `raftctl` itself are beside the folders, and those that move data are in `movers/`.
 //!
 //! To add a command, write three things in one of these files, or in a new one that `GROUPS` lists;
 //! `revisions/compact.rs` is the shortest example:
@@ -26,7 +26,6 @@ pub(crate) mod coordination {
 mod revisions {
     pub(super) mod compact;
     pub(super) mod history;
-    pub(super) mod revert;
 }
 
 pub(crate) mod inspection {
@@ -48,29 +47,16 @@ pub(crate) mod admin {
     pub(super) mod user;
 }
 
-/// The data movers. With `revert`, they are a third of this crate, and nothing else needs them.
-pub(crate) mod copies {
-    pub(crate) mod backup;
-    pub(super) mod batches;
-    mod etcd;
-    pub(super) mod export;
-    pub(super) mod file;
-    pub(super) mod import;
-    mod overload;
-    mod preflight;
-    mod redis;
-}
-
 pub(crate) mod completions;
 pub(crate) mod help;
 pub(crate) mod repl;
 
 use self::admin::{member, user};
 use self::coordination::{lease, lock, watch};
-use self::copies::{backup, export, import};
 use self::inspection::{bench, clients, du, hash, health, log, record, status, top};
 use self::keys::{kv, range, txn};
-use self::revisions::{compact, history, revert};
+use self::revisions::{compact, history};
+use crate::movers::{backup, export, import, revert};
 use crate::spec::Spec;
 
 /// The commands that `help` lists under one heading.

@@ -14,8 +14,8 @@
 //! 3. The command's file in `commands/` turns these arguments into a value, runs it against the cluster, and returns a report.
 //! 4. [`output`] writes the report, or the error, as text or JSON.
 //!
-//! `spec.rs` defines what a command must provide, and `commands.rs` explains how to add one. A first reading can skip what moves
-//! data in bulk: `commands/copies/`, `commands/revisions/revert/` and `redis_client/`.
+//! `spec.rs` defines what a command must provide, and `commands.rs` explains how to add one. A first reading can skip `movers/`,
+//! which moves data in bulk.
 //!
 //! The JSON fields and their order, the kinds of errors and the exit codes are a contract with programs. The tests state them
 //! literally.
@@ -27,12 +27,12 @@ mod error;
 mod extra;
 pub mod flags;
 mod hints;
+mod movers;
 mod outage;
 pub mod output;
 mod part_file;
 mod password;
 mod platform;
-mod redis_client;
 mod redis_data;
 mod run;
 mod server_texts;

@@ -1,4 +1,5 @@
-//! Durations, sizes, paths and addresses as people write them, and the progress line, for `raftd`, its tools and `raftctl`.
+//! What `raftd`, its tools and `raftctl` all read or write: durations, sizes, paths and addresses as people write them, the first
+//! bytes of files, and the progress line.
 //!
 //! ```
 //! assert_eq!(raftd_syntax::units::parse_bytes("64KiB"), Ok(65_536));
@@ -8,6 +9,7 @@
 
 #[cfg(feature = "settings")]
 mod address;
+pub mod file_kinds;
 #[cfg(feature = "settings")]
 #[doc(hidden)]
 pub mod lists;
@@ -16,6 +18,7 @@ pub mod path;
 mod problem;
 #[doc(hidden)]
 pub mod progress;
+pub mod undo_file;
 pub mod units;
 
 #[cfg(feature = "settings")]

@@ -4,7 +4,7 @@
 
 use std::ops::Range;
 
-use kv_client::undo_file::Removal;
+use raftd_syntax::undo_file::Removal;
 use redis_state::layout::{DATABASES, Head, Kind, Number, Region};
 use redis_state::names::Signature;
 use redis_state::{Change, Entry, Part, State, Tree};

@@ -8,10 +8,10 @@ use std::path::Path;
 use bytes::Bytes;
 use etcd_api::snapshot;
 use flate2::bufread::MultiGzDecoder;
-use kv_client::file_kinds;
 use kv_service::KvMachine;
 use raft_core::LogIndex;
 use raft_node::StateMachine;
+use raftd_syntax::file_kinds;
 
 use super::new_cluster::{FirstNode, summary};
 use super::output::{progress, to_stdout};

@@ -1,0 +1,144 @@
+//! A file that is read twice: once to check it, and once to use it. A pipe or a compressed file is copied to a
+//! temporary file for that.
+
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, BufWriter, IsTerminal, Read, Seek, Write};
+use std::os::unix::ffi::OsStrExt;
+use std::path::PathBuf;
+
+use flate2::read::MultiGzDecoder;
+use raftd_syntax::file_kinds;
+
+use crate::arguments;
+use crate::error::CommandError;
+use crate::words::printable;
+
+/// Where the bytes come from.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Source {
+    File(PathBuf),
+    StandardInput,
+}
+
+impl Source {
+    pub(crate) fn file(name: &[u8]) -> Result<Self, String> {
+        arguments::path(name).map(Self::File)
+    }
+
+    /// An error about its contents.
+    pub(crate) fn error(&self, reason: impl std::fmt::Display) -> CommandError {
+        let name = if let Self::File(path) = self {
+            printable(path.as_os_str().as_bytes())
+        } else {
+            "standard input".to_owned()
+        };
+        CommandError::usage(format!("{name}: {reason}"))
+    }
+
+    /// Opens it. `check_start` sees the first bytes, so that a pipe with something else is not copied to its end.
+    pub(super) fn open(&self, check_start: impl FnOnce(&[u8]) -> Result<(), String>) -> io::Result<File> {
+        let mut file = match self {
+            Self::File(path) => File::open(path)?,
+            Self::StandardInput if io::stdin().is_terminal() => {
+                return Err(io::Error::other("it is a terminal; pipe a file in"));
+            }
+            Self::StandardInput => std::os::fd::AsFd::as_fd(&io::stdin()).try_clone_to_owned()?.into(),
+        };
+        let can_rewind = file.metadata()?.is_file() && file.stream_position()? == 0;
+        let check = |start: &[u8]| check_start(start).map_err(|reason| foreign(start, reason));
+
+        let start = first_bytes(&mut file)?;
+        if file_kinds::is_gzip(&start) {
+            let mut unpacked = Unpacked(MultiGzDecoder::new(start.chain(file)));
+            let start = first_bytes(&mut unpacked)?;
+            check(&start)?;
+            return copied(start.chain(unpacked));
+        }
+        check(&start)?;
+        if !can_rewind {
+            return copied(start.chain(file));
+        }
+        file.rewind().map(|()| file)
+    }
+}
+
+fn first_bytes(input: impl Read) -> io::Result<Vec<u8>> {
+    let mut start = Vec::new();
+    input.take(file_kinds::START_BYTES).read_to_end(&mut start)?;
+    Ok(start)
+}
+
+/// The error for a file that begins wrongly. It names the kind of the file, if that is well known.
+fn foreign(start: &[u8], reason: String) -> io::Error {
+    // The magic number of bbolt follows the header of the first page.
+    let is_of_etcd = start.get(16..20) == Some(&0xED0C_DAED_u32.to_le_bytes());
+    let of_etcd = is_of_etcd.then_some("it is a snapshot of etcd; `raftd restore` starts a cluster from it");
+    io::Error::other(file_kinds::advice(start).or(of_etcd).map_or(reason, str::to_owned))
+}
+
+/// The contents of a gzip file, with errors that say what is wrong.
+struct Unpacked<R>(MultiGzDecoder<R>);
+
+impl<R: Read> Read for Unpacked<R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let damaged = |error: io::Error| {
+            io::Error::new(error.kind(), format!("gzip cannot unpack it ({error}); is the file complete?"))
+        };
+        self.0.read(buffer).map_err(damaged)
+    }
+}
+
+fn copied(input: impl Read) -> io::Result<File> {
+    let mut input = BufReader::with_capacity(256 << 10, input);
+    let mut copy = temporary()?;
+    loop {
+        let chunk = input.fill_buf()?;
+        if chunk.is_empty() {
+            return copy.rewind().map(|()| copy);
+        }
+        copy.write_all(chunk).map_err(no_room)?;
+        let length = chunk.len();
+        input.consume(length);
+    }
+}
+
+/// The same text in UTF-8, if it is in UTF-16, which Windows PowerShell writes by default.
+pub(super) fn in_utf8(mut file: File) -> io::Result<File> {
+    let mut start = Vec::new();
+    (&mut file).take(2).read_to_end(&mut start)?;
+    file.rewind()?;
+    // Also without a byte-order mark: JSON begins with an ASCII character.
+    let unit: fn([u8; 2]) -> u16 = match *start {
+        [0xFF, 0xFE] | [1..=0x7F, 0] => u16::from_le_bytes,
+        [0xFE, 0xFF] | [0, 1..=0x7F] => u16::from_be_bytes,
+        _ => return Ok(file),
+    };
+    let (count, mut text, mut copy) = (file.metadata()?.len() / 2, BufReader::new(file), BufWriter::new(temporary()?));
+    let mut read = Ok(());
+    let units = (0..count).map_while(|_| {
+        let mut bytes = [0; 2];
+        read = text.read_exact(&mut bytes);
+        read.is_ok().then(|| unit(bytes))
+    });
+    for character in char::decode_utf16(units) {
+        let character = character.map_err(|_| io::Error::other("it is not valid UTF-16; save it as UTF-8"))?;
+        copy.write_all(character.encode_utf8(&mut [0; 4]).as_bytes()).map_err(no_room)?;
+    }
+    read?;
+    let mut copy = copy.into_inner().map_err(|error| no_room(error.into_error()))?;
+    copy.rewind().map(|()| copy)
+}
+
+/// A file without a name, which only this process can read.
+pub(crate) fn temporary() -> io::Result<File> {
+    tempfile::tempfile().map_err(no_room)
+}
+
+pub(crate) fn no_room(error: io::Error) -> io::Error {
+    io::Error::other(format!("cannot copy it to a temporary file: {error}; TMPDIR says where that is"))
+}
+
+/// Runs work that blocks, so that Ctrl-C and the connections are served meanwhile.
+pub(crate) async fn off_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+    tokio::task::spawn_blocking(work).await.expect("the work neither panics nor is it aborted")
+}
