@@ -128,7 +128,7 @@ impl<'a> PemFile<'a> {
     fn note_stray(&mut self, line: usize, text: &str) {
         let has_marker = !text.starts_with('#') && (text.contains("--BEGIN ") || text.contains("--END "));
         let problem = if text.trim_matches('\0').contains('\0') {
-            "is binary or in UTF-16; convert each file to PEM in UTF-8 before joining them"
+            "is binary or in UTF-16; save it as PEM in UTF-8, and do so before joining files"
         } else if has_marker && text.contains("\\n") {
             "has PEM inside a JSON string; extract it with `jq -r` or `cfssljson`"
         } else if has_marker {
@@ -184,16 +184,14 @@ fn read_text(path: &Path) -> Result<String, LoadError> {
     read.map_err(|error| LoadError::new(path, format!("cannot be read: {error}")))?;
     let problem = match bytes[..] {
         _ if bytes.len() as u64 > MAX_FILE_BYTES => "is larger than 1 MiB; expected a PEM file",
-        [0xFF, 0xFE, ..] | [0xFE, 0xFF, ..] | [1..=0xFF, 0, ..] | [0, 1..=0xFF, ..] => "is in UTF-16; save it as UTF-8",
         [0x30, 0x80..=0x83, ..] => "is binary (DER or PKCS #12); convert it to PEM with openssl",
         [0xFE, 0xED, 0xFE, 0xED, ..] => {
             "is a Java keystore; convert it with `keytool -importkeystore -deststoretype pkcs12` and `openssl pkcs12`"
         }
         _ => {
-            return Ok(String::from_utf8_lossy(&bytes)
-                .replace('\u{feff}', "")
-                .replace("\r\n", "\n")
-                .replace('\r', "\n"));
+            // Files that were joined have a mark where each began.
+            let (text, ..) = encoding_rs::UTF_8.decode(&bytes);
+            return Ok(text.replace('\u{feff}', "").replace("\r\n", "\n").replace('\r', "\n"));
         }
     };
     Err(LoadError::new(path, problem))

@@ -39,6 +39,7 @@ mod server_texts;
 mod session;
 mod shell;
 mod spec;
+mod text_input;
 #[doc(hidden)]
 pub mod tooling;
 pub mod words;

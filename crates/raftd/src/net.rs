@@ -9,11 +9,12 @@
 //! | `silence` | ends the connections of clients whose host has vanished |
 //! | `http_threads` | the threads that serve HTTP connections |
 //! | `expected_id` | the ID by which a cluster dials a node that has none yet |
-//! | `peer_dialer`, `livez` | connections to other members beside the node's links, and what is asked there |
+//! | `peer_dialer`, `http_client`, `livez` | connections to other members beside the node's links, and what is asked there |
 //! | `root_socket` | the socket whose clients are `root` |
 
 mod detection;
 mod expected_id;
+pub(crate) mod http_client;
 mod http_threads;
 mod livez;
 mod pace;

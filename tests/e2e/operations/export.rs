@@ -126,13 +126,18 @@ fn files_of_windows_and_of_consul_are_imported() {
     for text in
         [ours, consul].into_iter().flat_map(|text| [text.to_owned(), format!("\u{feff}{}", text.replace('\n', "\r\n"))])
     {
-        let utf16 = |bytes: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(bytes).collect();
+        let marked = format!("\u{feff}{}", text.trim_start_matches('\u{feff}'));
+        let utf16 = |bytes: fn(u16) -> [u8; 2]| marked.encode_utf16().flat_map(bytes).collect();
         for file in [text.clone().into_bytes(), utf16(u16::to_le_bytes), utf16(u16::to_be_bytes)] {
             std::fs::write(&path, file).unwrap();
             ctl.run(&["import", "file", path.to_str().unwrap(), "--prefix", "c/", "--replace"]).done();
             assert_eq!(export(&ctl, &[]), ours, "{text}");
         }
     }
+
+    std::fs::write(&path, Vec::from_iter(ours.encode_utf16().flat_map(u16::to_le_bytes))).unwrap();
+    let refusal = ctl.run(&["import", "file", path.to_str().unwrap()]).json();
+    assert!(refusal["message"].as_str().unwrap().contains("save it as UTF-8"), "{refusal}");
 }
 
 #[test]

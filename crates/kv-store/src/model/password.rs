@@ -26,7 +26,7 @@ pub enum PasswordError {
     #[error("the file has several lines; expected only the password")]
     SeveralLines,
     /// The same password, typed, would be other bytes.
-    #[error("the file is UTF-16 or another encoding; save it as UTF-8")]
+    #[error("the file is not UTF-8, or UTF-16 with a byte-order mark; save it as UTF-8")]
     Encoding,
     /// The file cannot be read.
     #[error("{0}")]
@@ -56,8 +56,13 @@ impl Password {
         if file.take(limit as u64).read_to_end(&mut bytes).map_err(PasswordError::Unreadable)? == limit {
             return Err(PasswordError::TooLong);
         }
-        let text = str::from_utf8(&bytes).ok().filter(|text| !text.contains('\0')).ok_or(PasswordError::Encoding)?;
-        let line = text.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n']);
+
+        let (text, _, is_malformed) = encoding_rs::UTF_8.decode(&bytes);
+        if is_malformed || text.contains('\0') {
+            return Err(PasswordError::Encoding);
+        }
+
+        let line = text.trim_end_matches(['\r', '\n']);
         if line.contains(['\r', '\n']) { Err(PasswordError::SeveralLines) } else { Self::new(line) }
     }
 

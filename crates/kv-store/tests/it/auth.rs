@@ -264,11 +264,12 @@ fn password_files_are_read_as_people_save_them_and_secrets_are_not_printed() {
     for saved in ["p w ", "p w \n", "\u{feff}p w \r\n\r\n"] {
         assert_eq!(Password::read(saved.as_bytes()).unwrap().expose(), b"p w ");
     }
+    assert_eq!(Password::read(&b"\xff\xfep\0\xe4\0\r\0\n\0"[..]).unwrap().expose(), "pä".as_bytes());
     let wrong: [(&[u8], _); 5] = [
         (b"\n", "empty"),
         (b"a\nb", "several lines"),
-        (b"\xff\xfep\0", "UTF-16"),
-        (b"p\0w\0", "UTF-16"),
+        (b"p\xe4", "save it as UTF-8"),
+        (b"p\0w\0", "save it as UTF-8"),
         (&[b'p'; 1_025], "longer"),
     ];
     for (saved, cause) in wrong {

@@ -1,7 +1,7 @@
 //! Scripts: one command per line, one answer per command, in order.
 //!
-//! Blank lines and lines that begin with `#` are skipped. Lines end in LF or CR LF, which the last one may lack. The script may
-//! begin with a byte-order mark. Of a line longer than [`MAX_LINE_BYTES`] only the beginning is kept, to name its command.
+//! Blank lines and lines that begin with `#` are skipped. Lines end in LF or CR LF, which the last one may lack.
+//! Of a line longer than [`MAX_LINE_BYTES`] only the beginning is kept, to name its command.
 
 use std::io::{self, BufRead, Read as _, Write};
 
@@ -9,7 +9,7 @@ use super::parser::{self, Origin};
 use crate::error::{CommandError, Exit, FailureKind};
 use crate::output::{Outcome, Output};
 use crate::spec::{Invocation, Spec};
-use crate::{commands, hints, words};
+use crate::{commands, hints, text_input, words};
 
 /// The longest line, without its end: enough for the largest value with quoting.
 pub(crate) const MAX_LINE_BYTES: usize = 3 << 20;
@@ -32,19 +32,16 @@ enum Line {
 /// # Errors
 /// If answers cannot be written.
 pub(crate) fn run<Out: Write, Notes: Write>(
-    mut input: impl BufRead,
+    input: impl io::Read,
     keep_going: bool,
     output: &mut Output<Out, Notes>,
     mut execute: impl FnMut(Invocation, &mut Output<Out, Notes>) -> io::Result<Outcome>,
 ) -> io::Result<Exit> {
+    let mut input = text_input::decoded(input);
     let mut first_failure = None;
-    let mut is_first = true;
 
     loop {
-        let line = next_line(&mut input);
-        let line = if std::mem::take(&mut is_first) { line.and_then(without_mark) } else { line };
-
-        let result = match line {
+        let result = match next_line(&mut input) {
             Ok(None) => break,
             Ok(Some(line)) => match read(line) {
                 Ok(None) => continue,
@@ -74,25 +71,6 @@ pub(crate) fn run<Out: Write, Notes: Write>(
 fn cut_short(error: io::Error, input: &mut impl BufRead) -> io::Error {
     let is_at_end = input.fill_buf().is_ok_and(<[u8]>::is_empty);
     if is_at_end { error } else { io::Error::other(format!("{error}; the rest of the script was not run")) }
-}
-
-/// Removes the byte-order mark that some editors write before the first line.
-///
-/// # Errors
-/// If the script is UTF-16.
-fn without_mark(line: Option<Line>) -> io::Result<Option<Line>> {
-    let Some(Line::Whole(mut bytes)) = line else { return Ok(line) };
-
-    // Also without a mark: no command has a zero byte among its first two.
-    if let [0xFF, 0xFE, ..] | [0xFE, 0xFF, ..] | [1..=0xFF, 0, ..] | [0, 1..=0xFF, ..] = *bytes {
-        let message = "it is UTF-16; save it as UTF-8, or convert it with `iconv -f UTF-16 -t UTF-8`";
-        return Err(io::Error::new(io::ErrorKind::InvalidData, message));
-    }
-
-    if bytes.starts_with("\u{feff}".as_bytes()) {
-        bytes.drain(.."\u{feff}".len());
-    }
-    Ok(Some(Line::Whole(bytes)))
 }
 
 /// Parses a line of the script.

@@ -85,22 +85,18 @@ fn lines_that_end_in_cr_alone_are_rejected() {
 
 /// As editors on Windows save it.
 #[test]
-fn a_byte_order_mark_is_skipped_and_utf_16_is_rejected() {
+fn a_byte_order_mark_is_skipped_and_announces_utf_16() {
     let (lines, exit) = answers("\u{feff}set a 1\r\nget a\r\n".as_bytes(), false);
     assert_eq!((lines, exit), (vec![SET.to_owned(), got("1")], Exit::DONE));
     let (lines, _) = answers("\u{feff}# a script\nset a \u{feff}1\nget a\n".as_bytes(), false);
     assert_eq!(lines, [SET.to_owned(), got("\u{feff}1")], "only the first one is a mark");
 
-    for mark in ["\u{feff}", ""] {
-        let units = || format!("{mark}set a 1\r\nget a\r\n").encode_utf16().collect::<Vec<_>>();
-        for script in [
-            units().into_iter().flat_map(u16::to_le_bytes).collect::<Vec<_>>(),
-            units().into_iter().flat_map(u16::to_be_bytes).collect(),
-        ] {
-            let (lines, exit) = answers(&script, true);
-            assert!(lines[0].contains(r#""error":"usage""#) && lines[0].contains("UTF-16"), "{lines:?}");
-            assert_eq!((lines.len(), exit), (1, Exit::USAGE), "no further line is tried");
-        }
+    for bytes in [u16::to_le_bytes, u16::to_be_bytes] {
+        let script = Vec::from_iter("\u{feff}set a ä\r\nget a\r\n".encode_utf16().flat_map(bytes));
+        assert_eq!(answers(&script, false), (vec![SET.to_owned(), got("ä")], Exit::DONE));
+
+        let (lines, exit) = answers(&script[2..], false);
+        assert_eq!((lines.len(), exit), (1, Exit::USAGE), "without the mark, nothing runs");
     }
 }
 

@@ -114,13 +114,7 @@ pub enum FileError {
         /// The limit.
         limit_bytes: u64,
     },
-    /// It is encoded in UTF-16, not in UTF-8.
-    #[error("the configuration file {} is in UTF-16; save it as UTF-8, or convert it with `iconv -f UTF-16 -t UTF-8`", .path.display())]
-    Utf16 {
-        /// The file.
-        path: PathBuf,
-    },
-    /// It is not UTF-8.
+    /// It is neither UTF-8 nor UTF-16 with a byte-order mark.
     #[error("{}:{line}: the file is not valid UTF-8; save it as UTF-8", .path.display())]
     NotUnicode {
         /// The file.

@@ -1,6 +1,7 @@
 //! The configuration file: TOML with one key per setting, in which `_` and `-` are interchangeable. A byte order mark,
 //! CRLF line ends and an empty file are accepted; an unknown key, a repeated key and a value of the wrong type are not.
 
+use std::borrow::Cow;
 use std::fs::File;
 use std::io::{self, Read};
 use std::ops::Range;
@@ -27,28 +28,22 @@ pub(super) fn read(path: &Path) -> Result<Values, FileError> {
 
 /// Reads `bytes`, the content of the file at `path`.
 pub(super) fn parse(path: &Path, bytes: &[u8]) -> Result<Values, FileError> {
-    Source { path, text: decode(path, bytes)? }.settings()
+    Source { path, text: &decode(path, bytes)? }.settings()
 }
 
 /// Reads a configuration file of any syntax.
 pub(super) fn read_text(path: &Path) -> Result<String, FileError> {
-    decode(path, &read_bytes(path)?).map(str::to_owned)
+    decode(path, &read_bytes(path)?).map(Cow::into_owned)
 }
 
-fn decode<'a>(path: &Path, bytes: &'a [u8]) -> Result<&'a str, FileError> {
-    // With a byte-order mark, or without one: then every other byte of what is ASCII is zero, which TOML has nowhere.
-    if let [0xFF, 0xFE, ..] | [0xFE, 0xFF, ..] | [1..=0xFF, 0, ..] | [0, 1..=0xFF, ..] = bytes {
-        return Err(FileError::Utf16 { path: path.to_owned() });
+fn decode<'a>(path: &Path, bytes: &'a [u8]) -> Result<Cow<'a, str>, FileError> {
+    let (text, _, is_malformed) = encoding_rs::UTF_8.decode(bytes);
+
+    let is_flawed = |line: &str| line.contains('\0') || (is_malformed && line.contains(char::REPLACEMENT_CHARACTER));
+    match text.lines().position(is_flawed) {
+        Some(lines_before) => Err(FileError::NotUnicode { path: path.to_owned(), line: lines_before + 1 }),
+        None => Ok(text),
     }
-    let text = match str::from_utf8(bytes) {
-        Ok(text) => text,
-        Err(error) => {
-            let before = bytes.iter().take(error.valid_up_to());
-            let line = 1 + before.filter(|byte| **byte == b'\n').count();
-            return Err(FileError::NotUnicode { path: path.to_owned(), line });
-        }
-    };
-    Ok(text.strip_prefix('\u{feff}').unwrap_or(text))
 }
 
 fn read_bytes(path: &Path) -> Result<Vec<u8>, FileError> {

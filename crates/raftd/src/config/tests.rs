@@ -306,20 +306,15 @@ fn a_byte_order_mark_crlf_and_an_empty_file_are_accepted() {
 }
 
 #[test]
-fn utf_16_files_are_rejected_with_a_remedy() {
-    for text in ["\u{feff}id = 1\r\n", "id = 1\r\n"] {
-        let units = || text.encode_utf16();
-        for file in
-            [units().flat_map(u16::to_le_bytes).collect::<Vec<_>>(), units().flat_map(u16::to_be_bytes).collect()]
-        {
-            let error = Start { flags: MINIMAL, file: Some(&file), ..Start::default() }.error();
-            assert!(
-                error.ends_with(
-                    "raftd.toml is in UTF-16; save it as UTF-8, or convert it with `iconv -f UTF-16 -t UTF-8`"
-                ),
-                "{error}"
-            );
-        }
+fn utf_16_is_read_with_a_byte_order_mark_and_rejected_with_a_remedy_without() {
+    let expected = Start { flags: MINIMAL, file: Some(b"history_age = \"1h\""), ..Start::default() }.config();
+
+    for bytes in [u16::to_le_bytes, u16::to_be_bytes] {
+        let file = Vec::from_iter("\u{feff}history_age = \"1h\"\r\n".encode_utf16().flat_map(bytes));
+        assert_eq!(Start { flags: MINIMAL, file: Some(&file), ..Start::default() }.config(), expected);
+
+        let error = Start { flags: MINIMAL, file: Some(&file[2..]), ..Start::default() }.error();
+        assert!(error.ends_with("raftd.toml:1: the file is not valid UTF-8; save it as UTF-8"), "{error}");
     }
 }
 

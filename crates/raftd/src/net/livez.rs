@@ -2,32 +2,27 @@
 //!
 //! Every port answers that probe, without a login and outside the event loop. An earlier release only lacks some headers.
 
+use bytes::Bytes;
+use hyper::header::{CONNECTION, HOST};
+use hyper::{HeaderMap, Request};
 use raft_net::Stream;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
-const REQUEST: &[u8] = b"GET /livez HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
+use super::http_client;
+
 /// Many times the size of a node's response.
-const MAX_RESPONSE_BYTES: u64 = 8 << 10;
+const MAX_BODY_BYTES: usize = 8 << 10;
 
-/// The head of a response.
-pub(crate) struct Livez(String);
+/// The headers of a response.
+pub(crate) struct Livez(pub(crate) HeaderMap);
 
 impl Livez {
-    pub(crate) async fn ask(mut stream: Stream) -> Option<Self> {
-        stream.write_all(REQUEST).await.ok()?;
-        stream.flush().await.ok()?;
-        let mut response = Vec::new();
-        stream.take(MAX_RESPONSE_BYTES).read_to_end(&mut response).await.ok()?;
-        Self::parse(&String::from_utf8_lossy(&response))
+    pub(crate) async fn ask(stream: Stream) -> Option<Self> {
+        let request = Request::get("/livez").header(HOST, "localhost").header(CONNECTION, "close");
+        let response = http_client::exchange(stream, request.body(Bytes::new()).ok()?, MAX_BODY_BYTES).await.ok()?;
+        Some(Self(response.into_parts().0.headers))
     }
 
-    /// Returns `None` if the head is cut off.
-    pub(crate) fn parse(response: &str) -> Option<Self> {
-        response.split_once("\r\n\r\n").map(|(head, _body)| Self(head.to_owned()))
-    }
-
-    pub(crate) fn header(&self, wanted: &str) -> Option<&str> {
-        let mut headers = self.0.lines().filter_map(|line| line.split_once(':'));
-        headers.find_map(|(name, value)| name.eq_ignore_ascii_case(wanted).then_some(value.trim()))
+    pub(crate) fn header(&self, name: &str) -> Option<&str> {
+        str::from_utf8(self.0.get(name)?.as_bytes()).ok()
     }
 }

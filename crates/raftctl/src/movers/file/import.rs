@@ -1,14 +1,14 @@
 //! `import file`: checks a whole file, compares it with the cluster, and then writes its keys.
 
 use std::fs::File;
-use std::io::{BufReader, Seek};
+use std::io::Seek;
 
 use bytes::Bytes;
 use kv_client::{Client, Keys, Op, Test};
 use raftd_syntax::progress::Progress;
 use tokio::sync::mpsc;
 
-use super::input::{Source, in_utf8, off_thread};
+use super::input::{Source, off_thread};
 use super::overlap::{Lookup, Overlap};
 use super::reader::{EXPECTED, Reader, is_filler};
 use super::record::{Lease, Record};
@@ -23,6 +23,7 @@ use crate::output::text::{Text, counted};
 use crate::output::{Report, Sink, units};
 use crate::session::Session;
 use crate::spec::{Command, Mode, Parsed};
+use crate::text_input::decoded;
 use crate::words::printable;
 
 /// The flags of `import` that apply to a file.
@@ -100,8 +101,8 @@ impl ImportFile {
 
     /// Reads the whole file.
     fn check_file(&self) -> Result<Checked, CommandError> {
-        let file = self.source.open(check_start).and_then(in_utf8).map_err(|error| self.source.error(error))?;
-        let mut reader = Reader::new(BufReader::new(self.rewound(&file)?));
+        let file = self.source.open(check_start).map_err(|error| self.source.error(error))?;
+        let mut reader = Reader::new(decoded(self.rewound(&file)?));
         let found = Imported { is_dry_run: self.is_dry_run, ..Imported::default() };
         let mut checked = Checked { file, found, amount: Amount::default(), largest: Largest::default(), ends: None };
 
@@ -270,7 +271,7 @@ impl ImportFile {
 
     /// Passes the records on until nobody receives them.
     fn read(&self, file: File, chunks: &mpsc::Sender<Vec<Record>>) -> Result<(), CommandError> {
-        let (mut reader, mut chunk, mut size_bytes) = (Reader::new(BufReader::new(file)), Vec::new(), 0);
+        let (mut reader, mut chunk, mut size_bytes) = (Reader::new(decoded(file)), Vec::new(), 0);
         while let Some(record) = reader.next().map_err(|reason| self.source.error(reason))? {
             size_bytes += record.size_bytes();
             chunk.extend(self.reason_to_skip(&record).is_none().then_some(record));
@@ -301,13 +302,16 @@ impl ImportFile {
     }
 }
 
-/// Refuses what cannot be JSON in UTF-8 or UTF-16.
+/// Refuses what cannot be JSON.
 fn check_start(start: &[u8]) -> Result<(), String> {
-    let first = start.iter().find(|byte| !is_filler(**byte) && !matches!(byte, 0 | 0xFE | 0xFF));
-    if matches!(first, Some(b'{' | b'[')) || start.iter().all(|byte| is_filler(*byte) || *byte >= 0xFE) {
+    let (text, ..) = encoding_rs::UTF_8.decode(start);
+    let is_binary = text.contains('\0');
+    if !is_binary && matches!(text.bytes().find(|byte| !is_filler(*byte)), Some(b'{' | b'[') | None) {
         return Ok(());
     }
-    let hint = if start.contains(&0) { "; if this is a backup, pipe `export --from-backup FILE` in" } else { "" };
+
+    let cures = "; if this is text, save it as UTF-8; if this is a backup, pipe `export --from-backup FILE` in";
+    let hint = if is_binary { cures } else { "" };
     Err(format!("line 1: {EXPECTED}{hint}"))
 }
 

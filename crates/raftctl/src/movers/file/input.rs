@@ -2,7 +2,7 @@
 //! temporary file for that.
 
 use std::fs::File;
-use std::io::{self, BufRead, BufReader, BufWriter, IsTerminal, Read, Seek, Write};
+use std::io::{self, BufRead, BufReader, IsTerminal, Read, Seek, Write};
 use std::os::unix::ffi::OsStrExt;
 use std::path::PathBuf;
 
@@ -100,33 +100,6 @@ fn copied(input: impl Read) -> io::Result<File> {
         let length = chunk.len();
         input.consume(length);
     }
-}
-
-/// The same text in UTF-8, if it is in UTF-16, which Windows PowerShell writes by default.
-pub(super) fn in_utf8(mut file: File) -> io::Result<File> {
-    let mut start = Vec::new();
-    (&mut file).take(2).read_to_end(&mut start)?;
-    file.rewind()?;
-    // Also without a byte-order mark: JSON begins with an ASCII character.
-    let unit: fn([u8; 2]) -> u16 = match *start {
-        [0xFF, 0xFE] | [1..=0x7F, 0] => u16::from_le_bytes,
-        [0xFE, 0xFF] | [0, 1..=0x7F] => u16::from_be_bytes,
-        _ => return Ok(file),
-    };
-    let (count, mut text, mut copy) = (file.metadata()?.len() / 2, BufReader::new(file), BufWriter::new(temporary()?));
-    let mut read = Ok(());
-    let units = (0..count).map_while(|_| {
-        let mut bytes = [0; 2];
-        read = text.read_exact(&mut bytes);
-        read.is_ok().then(|| unit(bytes))
-    });
-    for character in char::decode_utf16(units) {
-        let character = character.map_err(|_| io::Error::other("it is not valid UTF-16; save it as UTF-8"))?;
-        copy.write_all(character.encode_utf8(&mut [0; 4]).as_bytes()).map_err(no_room)?;
-    }
-    read?;
-    let mut copy = copy.into_inner().map_err(|error| no_room(error.into_error()))?;
-    copy.rewind().map(|()| copy)
 }
 
 /// A file without a name, which only this process can read.

@@ -58,12 +58,9 @@ impl Redis {
 
 /// Sends a command whose reply is one line.
 async fn ask(connection: &mut BufReader<DuplexStream>, words: &[Bytes], limit: Duration) -> io::Result<String> {
-    let mut request = format!("*{}\r\n", words.len()).into_bytes();
-    for word in words {
-        request.extend_from_slice(format!("${}\r\n", word.len()).as_bytes());
-        request.extend_from_slice(word);
-        request.extend_from_slice(b"\r\n");
-    }
+    let mut request = Vec::new();
+    redis_resp::encode_request(words, &mut request);
+
     let mut line = String::new();
     let exchange = async {
         connection.write_all(&request).await?;

@@ -10,16 +10,15 @@ use std::time::Duration;
 use bytes::Bytes;
 use http_body_util::{BodyExt, Limited};
 use hyper::header::HeaderMap;
-use hyper::{Response, StatusCode};
+use hyper::{Response, StatusCode, Version};
 use raft_core::{Member, NodeId};
 use raft_view::{Cursor, Detail, Request};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 
 use crate::clients::{Clients, LocalClients};
 use crate::http::RequestBody;
 use crate::http::response::{response, text};
-use crate::net::PeerDialer;
+use crate::net::{PeerDialer, http_client};
 
 /// Where a member asks another.
 pub(super) const PATH: &str = "/view/member-events";
@@ -28,7 +27,7 @@ const DISK_HEADER: &str = "raftd-disk";
 const TIMEOUT: Duration = Duration::from_millis(1_500);
 const MAX_REQUEST_BYTES: usize = 256;
 /// Several times the most events that a node sends at once.
-const MAX_RESPONSE_BYTES: u64 = 2 << 20;
+const MAX_RESPONSE_BYTES: usize = 2 << 20;
 
 pub(crate) struct Relay {
     own_id: NodeId,
@@ -48,22 +47,20 @@ impl Relay {
     /// Returns the events of member `id` since `after`.
     pub(super) async fn fetch(&self, id: NodeId, after: Option<Cursor>) -> io::Result<Bytes> {
         let member = self.member(id).ok_or_else(|| io::Error::other("it is not a member"))?;
-        let body = serde_json::to_string(&after)?;
-        // In HTTP/1.0 a response is not chunked, and ends with its connection.
-        let request = format!(
-            "POST {PATH} HTTP/1.0\r\n{DISK_HEADER}: {}\r\ncontent-length: {}\r\n\r\n{body}",
-            member.disk,
-            body.len()
-        );
+        // HTTP/1.0 needs no `Host`, and ends the connection with the response.
+        let request = hyper::Request::post(PATH).version(Version::HTTP_10).header(DISK_HEADER, member.disk.to_string());
+        let request = request.body(serde_json::to_vec(&after)?.into()).map_err(io::Error::other)?;
+
         let exchange = async {
-            let mut stream = self.peers.connect(id, member.address, TIMEOUT).await?;
-            stream.write_all(request.as_bytes()).await?;
-            stream.flush().await?;
-            let mut response = Vec::new();
-            stream.take(MAX_RESPONSE_BYTES).read_to_end(&mut response).await?;
-            body_of(response.into())
+            let stream = self.peers.connect(id, member.address, TIMEOUT).await?;
+            http_client::exchange(stream, request, MAX_RESPONSE_BYTES).await
         };
-        timeout(TIMEOUT, exchange).await?
+        let response = timeout(TIMEOUT, exchange).await??;
+
+        if response.status() != StatusCode::OK {
+            return Err(io::Error::other("it does not serve the live view"));
+        }
+        Ok(response.into_body())
     }
 
     /// Responds to the request of another member.
@@ -88,20 +85,4 @@ async fn own_events(
     let request = Request::new(serde_json::from_slice(&body)?, Detail::Protocol);
     let client = local_clients.for_member(TIMEOUT)?;
     Ok(client.protocol_events(&client.address(), request).await?)
-}
-
-/// The body of a complete and successful response.
-fn body_of(response: Bytes) -> io::Result<Bytes> {
-    let mut headers = [httparse::EMPTY_HEADER; 32];
-    let mut head = httparse::Response::new(&mut headers);
-    let Ok(httparse::Status::Complete(head_bytes)) = head.parse(&response) else {
-        return Err(io::Error::other("its response is not HTTP"));
-    };
-    let body = response.slice(head_bytes..);
-    if head.code != Some(StatusCode::OK.as_u16()) {
-        return Err(io::Error::other("it does not serve the live view"));
-    }
-    let length = head.headers.iter().find(|header| header.name.eq_ignore_ascii_case("content-length"));
-    let is_complete = length.is_some_and(|length| length.value == body.len().to_string().as_bytes());
-    is_complete.then_some(body).ok_or_else(|| io::Error::other("its response is cut off"))
 }

@@ -66,11 +66,14 @@ mod tests {
     #[test]
     fn the_date_stands_in_for_the_exact_time_of_an_earlier_release() {
         let at = Duration::from_millis;
-        let time_in = |response: &str| time_in(&Livez::parse(response)?);
-        let head = "HTTP/1.1 200 OK\r\nDate: Thu, 01 Jan 1970 00:01:00 GMT\r\n";
-        assert_eq!(time_in(&format!("{head}\r\nok")), Some(at(60_000)..=at(62_000)));
-        assert_eq!(time_in(&format!("{head}raftd-time-ms: 60123\r\n\r\nok")), Some(at(60_123)..=at(60_123)));
-        assert_eq!(time_in(&format!("{head}raftd-time-ms: 60")), None, "the response is cut off");
-        assert_eq!(time_in("HTTP/1.1 200 OK\r\ndate: today\r\n\r\n"), None);
+        let time_in = |headers: &[(&str, &str)]| {
+            time_in(&Livez(
+                headers.iter().map(|(name, value)| (name.parse().unwrap(), value.parse().unwrap())).collect(),
+            ))
+        };
+        let date = ("Date", "Thu, 01 Jan 1970 00:01:00 GMT");
+        assert_eq!(time_in(&[date]), Some(at(60_000)..=at(62_000)));
+        assert_eq!(time_in(&[date, (TIME_HEADER, "60123")]), Some(at(60_123)..=at(60_123)));
+        assert_eq!(time_in(&[("date", "today")]), None);
     }
 }

@@ -74,8 +74,9 @@ fn variables() -> impl Iterator<Item = (AmazonS3ConfigKey, String)> {
 fn with_private_cas(options: ClientOptions) -> Result<ClientOptions, String> {
     let Some(path) = env::var_os("AWS_CA_BUNDLE").filter(|path| !path.is_empty()) else { return Ok(options) };
     let pem = fs::read(path).map_err(|error| format!("cannot read AWS_CA_BUNDLE: {error}"))?;
-    let without_bom = pem.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&pem);
-    let certificates = Certificate::from_pem_bundle(without_bom).ok().filter(|certificates| !certificates.is_empty());
+    let (pem, ..) = encoding_rs::UTF_8.decode(&pem);
+    let certificates =
+        Certificate::from_pem_bundle(pem.as_bytes()).ok().filter(|certificates| !certificates.is_empty());
     let certificates = certificates.ok_or("AWS_CA_BUNDLE must name a file with certificates in PEM")?;
     Ok(certificates.into_iter().fold(options.with_no_system_certificates(true), ClientOptions::with_root_certificate))
 }
