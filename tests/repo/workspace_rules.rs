@@ -232,7 +232,7 @@ fn nothing_in_a_server_uses_the_blocking_threads_of_tokio() {
         for source in sources(&package.manifest.with_file_name("src")) {
             let text = std::fs::read_to_string(&source).unwrap();
             for banned in ["spawn_blocking", "block_in_place", "lookup_host", "tokio::fs", "tokio::io::std"] {
-                assert!(!text.contains(banned), "{} uses {banned}; use raft_net::Workers", source.display());
+                assert!(!text.contains(banned), "{} uses {banned}; use raft_net::internal::Workers", source.display());
             }
         }
     }

@@ -103,16 +103,13 @@ impl ClientBuilder {
         self
     }
 
-    /// Reaches the first endpoint through memory, and stays with it. This is for `raftd`, and is not covered by the promise of
-    /// compatibility; programs get such a builder from `raftd::Server::client_builder`.
-    #[doc(hidden)]
+    /// Reaches the first endpoint through memory, and stays with it. This is for `raftd`; programs get such a builder from `raftd::Server::client_builder`.
     pub fn in_process(mut self, server: raft_net::InProcess) -> Self {
         self.in_process = Some(server);
         self
     }
 
     /// Declares that the client acts for the clients of a gateway, and that the server knows that. For `raftd` too.
-    #[doc(hidden)]
     pub const fn relayed(mut self) -> Self {
         self.is_relayed = true;
         self

@@ -64,14 +64,12 @@ impl Client {
     }
 
     /// The same client, whose requests the server logs with this address. A server believes only the gateways in its own process.
-    #[doc(hidden)]
     #[must_use]
     pub fn on_behalf_of(self, origin: Option<SocketAddr>) -> Self {
         Self { origin, ..self }
     }
 
     /// The same client, with this timeout if that is shorter. For a gateway whose caller has a deadline.
-    #[doc(hidden)]
     #[must_use]
     pub fn within(self, caller_timeout: Duration) -> Self {
         Self { caller_timeout, ..self }
@@ -79,14 +77,12 @@ impl Client {
 
     /// The same client, whose writes never end in doubt because of an outage. One that is not in the log by its deadline is still
     /// not applied, but the client asks until it knows that. For a gateway that must undo what it has written.
-    #[doc(hidden)]
     #[must_use]
     pub fn settling_writes(self) -> Self {
         Self { settles_writes: true, ..self }
     }
 
     /// Returns how long an operation may take. For a gateway.
-    #[doc(hidden)]
     #[must_use]
     pub fn timeout(&self) -> Duration {
         self.shared.state.config.timeout.min(self.caller_timeout)
@@ -94,21 +90,18 @@ impl Client {
 
     /// The same client, whose timeout measures silence: it does not give up a large request or response that still moves over a
     /// slow network. For `raftctl` and the archiver, which have no deadline of their own.
-    #[doc(hidden)]
     #[must_use]
     pub fn outlasting_transfers(self) -> Self {
         Self { outlasts_transfers: true, ..self }
     }
 
     /// Returns the round trip to the nearest node that this runtime has a connection to. For `raftctl`.
-    #[doc(hidden)]
     #[must_use]
     pub fn round_trip(&self) -> Option<Duration> {
         self.shared.pool.connected().iter().map(|(_, connection)| connection.round_trip).min()
     }
 
     /// An estimate of cluster time, which is zero before the first request.
-    #[doc(hidden)]
     #[must_use]
     pub fn cluster_time(&self) -> kv_store::Stamp {
         self.shared.state.cluster().time(now())

@@ -158,7 +158,6 @@ impl Error {
     }
 
     /// Whether the write was refused because of the load. A refusal by the store, such as for too many leases, outlasts that.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_shed(&self) -> bool {
         self.kind() == ErrorKind::Overloaded && self.refusal().is_none() && !self.maybe_applied
@@ -170,7 +169,6 @@ impl Error {
     }
 
     /// Whether the same request may succeed later, so that the error says nothing about a lease. For a gateway too.
-    #[doc(hidden)]
     #[must_use]
     pub const fn is_temporary(&self) -> bool {
         matches!(
@@ -183,9 +181,7 @@ impl Error {
         )
     }
 
-    /// The part of the message that describes the last attempt, if an outage may be the cause. For `raftctl`; not covered by
-    /// the compatibility promise.
-    #[doc(hidden)]
+    /// The part of the message that describes the last attempt, if an outage may be the cause. For `raftctl`.
     #[must_use]
     pub fn symptom(&self) -> Option<&str> {
         let may_be_outage = matches!(self.kind, ErrorKind::Timeout | ErrorKind::NoLeader | ErrorKind::Unavailable);

@@ -57,12 +57,6 @@ mod watch;
 
 pub use api::backup::{Backup, BackupPiece};
 pub use api::cluster::status::{ClusterStatus, HashReport, NodeReport};
-#[doc(hidden)]
-pub use api::cluster::{
-    log_copy::LogReader,
-    redis_data::RedisHashes,
-    status::{NodeCondition, Overview},
-};
 pub use api::kv::{GetResponse, SetOptions};
 pub use api::lease::{Lease, LeaseDetails, Leases};
 pub use api::lock::Lock;
@@ -75,8 +69,6 @@ pub use config::{ClientConfig, MAX_IN_FLIGHT};
 pub use error::{Error, ErrorKind};
 pub use net::credentials::Credentials;
 pub use net::tls::Tls;
-#[doc(hidden)]
-pub use raft_net::{host_of, socket_path};
 pub use watch::keys_watch::KeysWatch;
 pub use watch::request::{KeysNotice, KeysWatchRequest};
 pub use watch::stream::{StreamMessage, WatchId, WatchStream};
@@ -95,23 +87,23 @@ pub use kv_store::{
     NodeMemory, NodeStatistics, Refusal, Relation, Revision, StateHash, Test,
 };
 
-/// What a gateway needs to pass on results of any size. Not for other programs: it may change in any release.
-#[doc(hidden)]
-pub mod relay {
+/// What only raftd's own crates need. It may change in any release.
+pub mod internal {
+    pub use crate::api::cluster::{
+        log_copy::LogReader,
+        redis_data::RedisHashes,
+        status::{NodeCondition, Overview},
+    };
     pub use crate::api::pages::Pages;
     pub use crate::api::run::Ran;
-    pub use crate::watch::stream::Relayed;
-}
-
-/// What the simulator of whole clusters drives in place of [`Client`]. Not for other programs: it may change in any release.
-#[doc(hidden)]
-pub mod simulation {
     pub use crate::call::handshake::{Greeting, KnownCluster};
     pub use crate::call::request::{CallRequest, When};
     pub use crate::call::state::ClientState;
     pub use crate::call::{Action, Call};
     pub use crate::error::ConnectionError;
     pub use crate::watch::cursor::Cursor;
+    pub use crate::watch::stream::Relayed;
+    pub use raft_net::{host_of, socket_path};
 }
 
 /// The README's examples are compiled as tests.

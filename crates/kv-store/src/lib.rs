@@ -72,15 +72,12 @@ mod machine;
 mod model;
 pub mod ops;
 mod plain;
-#[doc(hidden)]
 pub mod protocol;
 mod session;
 mod snapshot;
 mod store;
 
 pub use machine::KvStore;
-#[doc(hidden)]
-pub use model::EVENT_ORDER_LEVEL;
 pub use model::{
     COMPACTED_KEYS_PER_COMMAND, ClientId, ClusterCommand, DEFAULT_HISTORY_BYTES, DEFAULT_QUOTA_BYTES,
     EXPIRED_KEYS_PER_COMMAND, EXPIRIES_PER_COMMAND, FEATURE_LEVEL, HISTORY_KEPT_NS, KEPT_HASHES, Keys, LeaseChoice,
@@ -97,13 +94,9 @@ pub use protocol::{
     Details, ENVELOPE_VERSION, Envelope, EnvelopeError, Expiry, LevelBlocker, LevelStatus, MAX_ENVELOPE_BYTES,
     MemberAddresses, NodeMemory, NodeStatistics, Principal, ReadOptions, Reply, SessionHeader,
 };
-#[doc(hidden)]
-pub use snapshot::preface_bytes;
 pub use snapshot::{
     Damage, RestoringStore, SNAPSHOT_VERSION, SnapshotCheck, SnapshotCursor, SnapshotError, SnapshotSummary,
 };
-#[doc(hidden)]
-pub use snapshot::{SnapshotReader, SnapshotRest};
 pub use store::{Event, MemoryUse};
 
 /// The README's example is compiled and run as a test.

@@ -122,7 +122,6 @@ pub use membership::configuration::{
 };
 pub use membership::member_change::{ChangeRefusal, MemberChange};
 pub use message::{AppendResult, Body, Message, Poll, ReadId, ReadRound, Refusal, TransferReason, VoteDecision};
-#[doc(hidden)]
 pub use progress::TargetHealth;
 pub use raft::Raft;
 pub use reason::{ProposalRefusal, ProtocolViolation, ReadFailure, Reason, RoleName, TransferFailure};

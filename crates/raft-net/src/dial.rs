@@ -62,7 +62,6 @@ impl Dialer {
 
     /// Extends each limit by the round trips of a handshake, as measured while connecting. For a caller whose limit only
     /// guards against silence.
-    #[doc(hidden)]
     #[must_use]
     pub fn allowing_for_distance(self) -> Self {
         Self { further_round_trips: HANDSHAKE_ROUND_TRIPS, ..self }
@@ -148,7 +147,6 @@ impl Dialer {
     }
 
     /// Connects over TCP without a handshake, for another protocol on a server's port.
-    #[doc(hidden)]
     pub async fn stream(&self, encryption: Option<&dyn Encryption>, limit: Duration) -> Result<Stream, ConnectError> {
         self.dial(limit, |tcp| self.encrypt(tcp, encryption)).await
     }

@@ -69,8 +69,6 @@ pub use backoff::Backoff;
 #[cfg(unix)]
 pub use dial::{Dialer, connect, connect_announcing, host_of};
 pub use frame::{Frame, FrameCodec, FrameError, FrameKind, PREFIX_BYTES, UnreadableFields};
-#[doc(hidden)]
-pub use handshake::Promises;
 pub use handshake::{
     AcceptError, AcceptLimits, Announcement, ConnectError, HandshakeError, HandshakeRefusal, Hello, LinkKind, MAGIC,
     OtherProtocol, PROTOCOL_VERSIONS, PeerHello, Role, VersionRange, Welcome, accept_stream,
@@ -81,26 +79,28 @@ pub use handshake::{Connection, StreamConnection, accept, accept_announcing};
 pub use in_process::InProcess;
 #[cfg(unix)]
 pub use names::Lookup;
-#[doc(hidden)]
-#[cfg(unix)]
-pub use pause_detector::PauseDetector;
 #[cfg(unix)]
 pub use progress::{acknowledged_bytes, unacknowledged_for, write_out};
 #[cfg(unix)]
 pub use resolver::{resolve, start_resolver};
 #[cfg(unix)]
 pub use socket::{BACKLOG, allow_slow_reader, listen, listen_on_ipv6_only};
-#[doc(hidden)]
-#[cfg(unix)]
-pub use stream::WeakSocket;
 #[cfg(unix)]
 pub use stream::{Encrypting, Encryption, Socket, Stream, Writer};
 #[cfg(unix)]
 pub use unix::{listen_privately, socket_path};
-#[doc(hidden)]
-pub use workers::Workers;
 
 /// Compiles and runs the README's examples as tests.
 #[cfg(all(doctest, feature = "peer"))]
 #[doc = include_str!("../README.md")]
 struct Readme;
+
+/// What only raftd's own crates need. It may change in any release.
+pub mod internal {
+    pub use crate::handshake::Promises;
+    #[cfg(unix)]
+    pub use crate::pause_detector::PauseDetector;
+    #[cfg(unix)]
+    pub use crate::stream::WeakSocket;
+    pub use crate::workers::Workers;
+}

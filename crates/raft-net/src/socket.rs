@@ -76,7 +76,6 @@ pub fn listen(address: &str) -> io::Result<std::net::TcpListener> {
 ///
 /// # Errors
 /// If the port is in use, or the machine has no IPv6.
-#[doc(hidden)]
 pub fn listen_on_ipv6_only(port: u16) -> io::Result<std::net::TcpListener> {
     let socket = Socket::new(Domain::IPV6, Type::STREAM, None)?;
     socket.set_only_v6(true)?;

@@ -39,7 +39,6 @@ pub trait Encryption: fmt::Debug + Send + Sync {
     }
 
     /// Like [`Encryption::accept_peer`], but also for a client with the credentials of a peer.
-    #[doc(hidden)]
     fn accept_trusted(&self, stream: Stream) -> Encrypting {
         self.accept_peer(stream)
     }
@@ -74,7 +73,6 @@ impl Stream {
     ///
     /// # Errors
     /// If the connection is closed.
-    #[doc(hidden)]
     pub fn accepted(tcp: TcpStream, pause_detector: Arc<PauseDetector>) -> io::Result<Self> {
         Self::over(tcp, Some(Pauses::new(pause_detector)))
     }
@@ -207,7 +205,6 @@ impl Socket {
     }
 
     /// Returns the address of this side.
-    #[doc(hidden)]
     #[must_use]
     pub fn local_address(&self) -> Option<SocketAddr> {
         self.tcp()?.local_addr().ok()
@@ -246,14 +243,12 @@ impl Socket {
     }
 
     /// Returns how many bytes have arrived, whether they were read or not, if the system reports it.
-    #[doc(hidden)]
     #[must_use]
     pub fn received_bytes(&self) -> Option<u64> {
         platform::received_bytes(&*self.tcp()?)
     }
 
     /// Returns the shortest round trip to the other side's host, if the system reports it.
-    #[doc(hidden)]
     #[must_use]
     pub fn shortest_round_trip(&self) -> Option<Duration> {
         platform::shortest_round_trip(&*self.tcp()?)
@@ -261,7 +256,6 @@ impl Socket {
 
     /// Returns for how long nothing has come from the other side's host, if it owes an answer to data or to probes. The
     /// host of a slow or paused reader answers.
-    #[doc(hidden)]
     #[must_use]
     pub fn unanswered_for(&self) -> Option<Duration> {
         platform::unanswered_for(&*self.tcp()?)
@@ -272,14 +266,12 @@ impl Socket {
     ///
     /// # Errors
     /// If the connection is closed.
-    #[doc(hidden)]
     pub fn probe_after(&self, idle: Duration) -> io::Result<()> {
         let keepalive = TcpKeepalive::new().with_time(idle).with_interval(Duration::from_secs(1)).with_retries(10);
         self.tcp().map_or(Ok(()), |tcp| SockRef::from(&*tcp).set_tcp_keepalive(&keepalive))
     }
 
     /// Ends the connection like [`Self::close`], and discards what is unsent once the socket is dropped.
-    #[doc(hidden)]
     pub fn abort(&self) {
         if let Some(tcp) = self.tcp() {
             // It may have ended already.
@@ -289,14 +281,12 @@ impl Socket {
     }
 
     /// Returns a handle that does not keep the socket open.
-    #[doc(hidden)]
     #[must_use]
     pub fn downgrade(&self) -> WeakSocket {
         WeakSocket(self.0.as_ref().map(|tcp| Arc::downgrade(&tcp.0)).unwrap_or_default())
     }
 
     /// Returns for how long the process has run since it was last paused, if this socket was [accepted](Stream::accepted).
-    #[doc(hidden)]
     #[must_use]
     pub fn time_since_pause(&self) -> Option<Duration> {
         self.0.as_ref()?.0.pauses.as_ref()?.time_since_last(Instant::now())
@@ -304,7 +294,6 @@ impl Socket {
 
     /// Returns until when a request of this socket must wait, if a sole server has just woken from a pause. A client that has timed out
     /// has closed its earlier connection, which another thread may be reading.
-    #[doc(hidden)]
     #[must_use]
     pub fn held_until(&self) -> Option<Instant> {
         self.0.as_ref()?.0.pauses.as_ref()?.held_until(Instant::now(), || self.has_peer_closed())
@@ -340,7 +329,6 @@ impl Socket {
 
     /// Lets the tasks run whose sockets had input before this one was [moved](Self::move_to_current_runtime) to their runtime. Bytes that
     /// were [peeked](Stream::peek) would otherwise overtake that input.
-    #[doc(hidden)]
     pub async fn yield_to_earlier_input(self) {
         // The system reports sockets in the order in which they became ready, and this one is ready for writing from the start.
         let is_reported =

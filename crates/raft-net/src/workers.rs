@@ -15,7 +15,7 @@ const MAX_WAITING_JOBS: usize = 256;
 
 type Job = Box<dyn FnOnce() + Send>;
 
-/// Threads that take jobs from one queue. They end when this is dropped. Not covered by the promise of compatibility.
+/// Threads that take jobs from one queue. They end when this is dropped.
 #[derive(Debug)]
 pub struct Workers {
     name: &'static str,

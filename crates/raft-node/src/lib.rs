@@ -90,6 +90,7 @@ pub use raft_replica::machine::committed::Committed;
 pub use raft_replica::machine::durable::machine::DurableMachine;
 pub use raft_replica::messages::answer::Failure;
 pub use raft_replica::observe::metrics;
+// Hidden so that the first page lists each name once, under its topic.
 #[doc(hidden)]
 pub use root_names::*;
 

@@ -1,25 +1,18 @@
 //! The names that are also in the crate's root, as the manual writes them. Rustdoc lists them by topic.
 
 #[cfg(unix)]
-#[doc(hidden)]
 pub use crate::backup::{BackupError, Recovery, recover, restore};
-#[doc(hidden)]
 pub use crate::cluster::{
     CatchUp, ChangeRefusal, Counters, Effect, LeaderChange, Leadership, LevelBlocked, LevelBlockedReason,
     MemberRequest, MemberRole, MemberStatus, Members, NodeEvent, NodeId, RoleName, Status, Term,
 };
-#[doc(hidden)]
 pub use crate::errors::{NodeError, RestoreFailure, StartError};
-#[doc(hidden)]
 pub use crate::machines::{
     ClusterTime, FeatureLevels, LogIndex, LogPosition, MAX_COMMAND_BYTES, MachineError, Mark, RequestId, RestoreError,
 };
-#[doc(hidden)]
 pub use crate::network::{ClientSlot, ClientSlots, Limits, Serves};
 #[cfg(unix)]
-#[doc(hidden)]
 pub use crate::network::{Gate, Incoming, Listeners, Network, Routed, Router};
-#[doc(hidden)]
 pub use crate::service::{
     Access, Answer, Caller, ConnectionId, CopyCursor, IMMEDIATELY, LogRead, LogReadDone, NoClients, Replica, Replies,
     Service, StateCopy,

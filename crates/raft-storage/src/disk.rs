@@ -54,13 +54,11 @@ pub trait Disk {
     }
 
     /// Returns how much space is free, if the disk knows.
-    #[doc(hidden)]
     fn available_bytes(&self) -> Option<u64> {
         None
     }
 
     /// Returns what shows a change of a file without reading it, if the disk has that.
-    #[doc(hidden)]
     fn stamp(&self, _name: &str) -> Option<FileStamp> {
         None
     }
@@ -69,7 +67,6 @@ pub trait Disk {
     ///
     /// # Errors
     /// If it was moved or replaced. [`io::ErrorKind::StorageFull`] while it cannot be created: until then, no file can be.
-    #[doc(hidden)]
     fn reclaim(&mut self) -> io::Result<()> {
         Ok(())
     }
@@ -79,13 +76,11 @@ pub trait Disk {
     ///
     /// # Errors
     /// Those of the system.
-    #[doc(hidden)]
     fn set_aside(&mut self, _folder: &str, _files: &[(&str, &str)]) -> io::Result<()> {
         Ok(())
     }
 
     /// Returns the names of those folders, in order.
-    #[doc(hidden)]
     fn folders_set_aside(&self) -> Vec<String> {
         Vec::new()
     }
@@ -165,7 +160,6 @@ pub trait DiskFile {
     fn bypass_cache(&mut self) {}
 
     /// Whether the file has a second name, perhaps in another directory.
-    #[doc(hidden)]
     fn is_shared(&self) -> bool {
         false
     }
@@ -201,7 +195,6 @@ pub trait DiskFile {
     ///
     /// # Errors
     /// Those of the system.
-    #[doc(hidden)]
     fn truncate(&mut self, _size_bytes: u64) -> io::Result<()> {
         Ok(())
     }
@@ -223,7 +216,6 @@ pub struct FileStamp {
 
 impl FileStamp {
     /// Creates the stamp of a simulated file.
-    #[doc(hidden)]
     #[must_use]
     pub const fn new(inode: u64, size_bytes: u64, modified: SystemTime) -> Self {
         Self { inode, size_bytes, modified }

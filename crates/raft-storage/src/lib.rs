@@ -94,8 +94,6 @@ mod small_file;
 mod snapshot;
 mod storage;
 
-#[doc(hidden)]
-pub use disk::FileStamp;
 pub use disk::{Disk, DiskFile};
 pub use error::{Corruption, OpenError, SnapshotError, WriteError};
 pub use formation::Formation;
@@ -103,41 +101,18 @@ pub use formation::Formation;
 pub use fs_disk::{FsDisk, FsFile};
 pub use identity::Identity;
 pub use inspect::{Contents, Survey, Verified, VerifiedLog, feature_level, is_formed, owner, read_log, survey, verify};
-#[doc(hidden)]
-pub use inspect::{stream_log, survey_from};
 pub use log::batch::{MAX_BATCH_BYTES, MAX_ENTRY_BYTES};
 pub use log::fragment::LogFragment;
 pub use log::lookup::LogReader;
 pub use log::recovery::TornTail;
 pub use log::scrub::{ScrubOutcome, Scrubber};
-#[doc(hidden)]
-pub use log::spares::Remover;
-#[doc(hidden)]
-pub use log::stream::LogStream;
 pub use log::writer::MIN_SEGMENT_BYTES;
-#[doc(hidden)]
-pub use marks::{Mark, discard_identity};
 pub use mem_disk::{MemDisk, Unsynced};
-#[doc(hidden)]
-pub use notices::Notices;
 pub use options::{Options, RandomSource};
 pub use repair::discard_snapshot;
-#[doc(hidden)]
-pub use retention::Retention;
 pub use set_aside::set_aside;
 pub use snapshot::{MAX_SNAPSHOT_CHUNK_BYTES, SnapshotPiece, SnapshotPlace, SnapshotReader, SnapshotWriter, Snapshots};
-#[doc(hidden)]
-pub use storage::{FileCheck, LoadLimits};
 pub use storage::{Recovered, Storage};
-
-// For backups and restores, in `raft-node` and `raftd`.
-#[doc(hidden)]
-#[cfg(unix)]
-pub use {
-    backup::{open_snapshot_copy, snapshot_path},
-    fs_disk::sync_directory,
-    new_cluster::{NewCluster, is_unused},
-};
 
 /// The unit that a disk writes atomically. Larger physical sectors are multiples of it.
 const SECTOR_BYTES: usize = 512;
@@ -145,6 +120,24 @@ const SECTOR_BYTES: usize = 512;
 const SECTOR: u64 = 512;
 /// The physical block size of most disks, whatever sector size they report.
 const BLOCK: u64 = 4096;
+
+/// What only raftd's own crates need. It may change in any release.
+pub mod internal {
+    pub use crate::disk::FileStamp;
+    pub use crate::inspect::{stream_log, survey_from};
+    pub use crate::log::spares::Remover;
+    pub use crate::log::stream::LogStream;
+    pub use crate::marks::{Mark, discard_identity};
+    pub use crate::notices::Notices;
+    pub use crate::retention::Retention;
+    pub use crate::storage::{FileCheck, LoadLimits};
+    #[cfg(unix)]
+    pub use crate::{
+        backup::{open_snapshot_copy, snapshot_path},
+        fs_disk::sync_directory,
+        new_cluster::{NewCluster, is_unused},
+    };
+}
 
 /// Compiles the README's examples as tests.
 #[cfg(doctest)]

@@ -61,13 +61,11 @@ impl<D: Disk> fmt::Debug for Storage<D> {
 impl<D: Disk> Storage<D> {
     /// Reuses the files of compacted segments once the directory has this feature level. Versions up to 0.1.5 cannot read such a
     /// log. Files that wait too long are removed by [`Storage::check_files`].
-    #[doc(hidden)]
     pub const fn reuse_segments_from(&mut self, feature_level: u32) {
         self.tags_level = Some(feature_level);
     }
 
     /// Leaves the removal of compacted segments to `remover`, except on a full disk.
-    #[doc(hidden)]
     pub fn remove_segments_with(&mut self, remover: Remover) {
         self.log.spares.remover = Some(remover);
     }
@@ -91,7 +89,6 @@ impl<D: Disk> Storage<D> {
     }
 
     /// Returns the setting for how much compacted log stays on the disk.
-    #[doc(hidden)]
     #[must_use]
     pub fn retention(&self) -> Retention {
         self.retention.clone()
@@ -236,19 +233,16 @@ impl<D: Disk> Storage<D> {
     }
 
     /// The mark that the directory had when it was opened.
-    #[doc(hidden)]
     pub const fn mark(&self) -> Option<Mark> {
         self.mark
     }
 
     /// Returns what it shares with its server.
-    #[doc(hidden)]
     pub fn notices(&self) -> Notices {
         self.notices.clone()
     }
 
     /// Writes down the latest entry that the server has reported as committed.
-    #[doc(hidden)]
     pub fn record_commit(&mut self) {
         let committed = self.notices.committed();
         let is_due = committed != self.recorded_commit;
@@ -322,7 +316,6 @@ impl<D: Disk> Storage<D> {
     ///
     /// # Errors
     /// As [`Storage::mark_idle`].
-    #[doc(hidden)]
     pub fn mark_stopped(&mut self) -> Result<(), WriteError> {
         self.mark_idle()?;
         // On a full disk, another program could take the space that the next start needs.

@@ -99,8 +99,7 @@ impl Certificates {
         self
     }
 
-    /// Whether this side's certificate is valid for `host`. Not covered by the promise of compatibility.
-    #[doc(hidden)]
+    /// Whether this side's certificate is valid for `host`.
     #[must_use]
     pub fn is_for_host(&self, host: &str) -> bool {
         self.chain.first().is_some_and(|leaf| leaf.check_host(host).is_ok())

@@ -7,7 +7,7 @@ use rustls::crypto::CryptoProvider;
 
 use crate::algorithms::provider;
 
-/// Their names in the registry of IANA. Not covered by the promise of compatibility.
+/// Their names in the registry of IANA.
 pub const TLS12_CIPHERS: [&str; 6] = [
     "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
     "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384",

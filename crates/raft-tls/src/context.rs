@@ -5,7 +5,8 @@ use std::path::PathBuf;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
-use raft_net::{Encrypting, Encryption, Stream, Workers};
+use raft_net::internal::Workers;
+use raft_net::{Encrypting, Encryption, Stream};
 use rustls::pki_types::ServerName;
 use rustls::server::Acceptor;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -74,8 +75,7 @@ impl Context {
     }
 
     /// Creates a context that reads the files again before it opens a connection, or accepts a peer. It keeps the current
-    /// certificates while the files do not match or are worse. Not covered by the promise of compatibility.
-    #[doc(hidden)]
+    /// certificates while the files do not match or are worse.
     #[must_use]
     pub fn renewing(certificates: Certificates) -> Self {
         Self { renewable: certificates.files.rereadable().map(Arc::new), ..Self::new(certificates) }

@@ -33,8 +33,7 @@ impl Files {
         Self { allowed_names, ..self }
     }
 
-    /// Allows only those of [`TLS12_CIPHERS`](crate::TLS12_CIPHERS) that are named here. Without any, only TLS 1.3 is spoken.
-    #[doc(hidden)]
+    /// Allows only those of [`TLS12_CIPHERS`](crate::internal::TLS12_CIPHERS) that are named here. Without any, only TLS 1.3 is spoken.
     #[must_use]
     pub fn with_tls12_ciphers(self, allowed: &[&'static str]) -> Self {
         Self { tls12_ciphers: Some(allowed.to_vec()), ..self }

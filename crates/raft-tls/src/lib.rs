@@ -35,13 +35,15 @@ mod verifier;
 mod x509;
 
 pub use certificates::{Certificates, Purpose};
-#[doc(hidden)]
-pub use ciphers::TLS12_CIPHERS;
 pub use context::{Accepted, ClientHello, Context, for_peers};
 pub use files::{Files, LoadError};
-#[doc(hidden)]
-pub use review::Side;
 pub use session::Distrusted;
+
+/// What only raftd's own crates need. It may change in any release.
+pub mod internal {
+    pub use crate::ciphers::TLS12_CIPHERS;
+    pub use crate::review::Side;
+}
 
 /// Compiles the README's examples as tests.
 #[cfg(doctest)]

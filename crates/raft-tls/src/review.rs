@@ -9,7 +9,7 @@ use crate::problem::{Problem, Usage};
 use crate::trust::Trust;
 use crate::x509::Certificate;
 
-/// Who presents a certificate. Not covered by the promise of compatibility.
+/// Who presents a certificate.
 #[derive(Clone, Copy, Debug)]
 pub enum Side<'a> {
     /// A client.
@@ -51,8 +51,7 @@ impl Certificates {
     }
 
     /// Returns when the first trusted CA expires, in seconds since 1970. A CA that is in the file twice counts with its
-    /// later date. Not covered by the promise of compatibility.
-    #[doc(hidden)]
+    /// later date.
     #[must_use]
     pub fn ca_expires_at(&self) -> Option<u64> {
         self.latest_trusted().map(|certificate| certificate.not_after.as_secs()).min()
@@ -72,8 +71,7 @@ impl Certificates {
         checked.map_err(|problem| self.blame(&problem))
     }
 
-    /// Returns what the operator should correct. Not covered by the promise of compatibility.
-    #[doc(hidden)]
+    /// Returns what the operator should correct.
     #[must_use]
     pub fn warnings(&self, side: Side<'_>) -> Vec<LoadError> {
         let mut warnings = self.unused.clone();
@@ -86,11 +84,10 @@ impl Certificates {
     }
 
     /// Checks that these certificates are no worse than `current`. A defect that both have does not count, or it would
-    /// block every renewal and revocation. Not covered by the promise of compatibility.
+    /// block every renewal and revocation.
     ///
     /// # Errors
     /// Why `current` should be kept.
-    #[doc(hidden)]
     pub fn check_renewal(&self, current: &Self, side: Side<'_>) -> Result<(), LoadError> {
         let before = current.check_identity(side).err().map(|problem| Severity::of(&problem));
         for checked in [self.check_identity(side), self.check_keeps_intermediate(current)] {

@@ -4,7 +4,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use raft_net::{Encryption, Stream};
-use raft_tls::{Certificates, Files, Purpose, Side};
+use raft_tls::internal::Side;
+use raft_tls::{Certificates, Files, Purpose};
 use tokio::net::TcpStream;
 
 use crate::flags::security;
@@ -27,5 +28,5 @@ pub(crate) fn certificates(
 pub(crate) async fn open(address: &str, tls: Option<&dyn Encryption>) -> io::Result<Stream> {
     let stream = Stream::tcp(TcpStream::connect(address).await?)?;
     let Some(tls) = tls else { return Ok(stream) };
-    tls.connect(stream, kv_client::host_of(address).unwrap_or(address).trim_matches(['[', ']'])).await
+    tls.connect(stream, kv_client::internal::host_of(address).unwrap_or(address).trim_matches(['[', ']'])).await
 }

@@ -100,8 +100,8 @@ fn endpoints(text: &str) -> Result<Vec<String>, String> {
     let mut endpoints: Vec<String> = Vec::new();
     for endpoint in text.split(',').map(str::trim) {
         let is_bare_ipv6 = |host: &str| host.contains(':') && !(host.starts_with('[') && host.ends_with(']'));
-        let is_socket = kv_client::socket_path(endpoint).is_some();
-        if !is_socket && kv_client::host_of(endpoint).is_none_or(is_bare_ipv6) {
+        let is_socket = kv_client::internal::socket_path(endpoint).is_some();
+        if !is_socket && kv_client::internal::host_of(endpoint).is_none_or(is_bare_ipv6) {
             let shown = printable(endpoint.as_bytes());
             return Err(format!(
                 "invalid --endpoints {shown}: expected HOST:PORT (IPv6 addresses in brackets: [::1]:7001)"

@@ -40,13 +40,10 @@ mod session;
 mod shell;
 mod spec;
 mod text_input;
-#[doc(hidden)]
 pub mod tooling;
 pub mod words;
 
 pub use run::run;
-#[doc(hidden)]
-pub use run::run_as_program;
 
 /// The README's examples are compiled as tests.
 #[cfg(doctest)]

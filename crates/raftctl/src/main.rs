@@ -3,5 +3,5 @@
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    raftctl::run_as_program()
+    raftctl::tooling::run_as_program()
 }

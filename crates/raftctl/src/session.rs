@@ -4,7 +4,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use kv_client::{Client, ClientBuilder, ClientConfig, Consistency, Credentials, Error, Overview, Tls};
+use kv_client::internal::Overview;
+use kv_client::{Client, ClientBuilder, ClientConfig, Consistency, Credentials, Error, Tls};
 
 /// How every client of a session encrypts and logs in.
 #[derive(Clone, Debug, Default)]

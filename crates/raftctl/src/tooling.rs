@@ -3,6 +3,7 @@
 use kv_client::Txn;
 
 use crate::commands::keys::txn::syntax;
+pub use crate::run::run_as_program;
 use crate::shell::parser::{self, Origin};
 pub use crate::shell::repl::Typed;
 

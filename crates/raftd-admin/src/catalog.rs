@@ -8,9 +8,13 @@ use crate::families::Families;
 /// A node at one moment.
 #[derive(Debug)]
 pub struct RaftSample<'a> {
+    /// The node and its cluster.
     pub status: &'a Status,
+    /// What the node has measured.
     pub metrics: &'a Metrics,
+    /// The cluster's feature level.
     pub feature_level: u32,
+    /// Whether the node's disk is full.
     pub is_disk_full: bool,
 }
 

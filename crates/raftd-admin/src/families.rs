@@ -13,12 +13,14 @@ use raft_node::metrics::Histogram;
 /// A text format of metrics.
 #[derive(Clone, Copy, Debug)]
 pub enum Format {
+    /// The newer one.
     OpenMetrics,
     /// The older one, which every tool reads.
     Prometheus,
 }
 
 impl Format {
+    /// The value of the header `Content-Type`.
     pub const fn content_type(self) -> &'static str {
         match self {
             Self::OpenMetrics => "application/openmetrics-text; version=1.0.0; charset=utf-8",
@@ -27,9 +29,11 @@ impl Format {
     }
 }
 
+/// The metrics of one scrape.
 #[derive(Debug, Default)]
 pub struct Families(Vec<Family>);
 
+/// The series that share a name.
 #[derive(Debug)]
 pub struct Family {
     name: &'static str,
@@ -38,28 +42,36 @@ pub struct Family {
     series: Vec<(Vec<(&'static str, String)>, Value)>,
 }
 
+/// The value of one series.
 #[derive(Debug)]
 pub enum Value {
+    /// A count or a size.
     Integer(u64),
+    /// A ratio, or a time in seconds.
     Real(f64),
+    /// A distribution.
     Histogram(Box<Histogram>),
 }
 
 impl Families {
+    /// Adds a family of values that may fall.
     pub fn gauge(&mut self, name: &'static str, help: &'static str) -> &mut Family {
         self.0.push_mut(Family { name, help, kind: MetricType::Gauge, series: Vec::new() })
     }
 
+    /// Adds a family of values that only rise.
     pub fn counter(&mut self, name: &'static str, help: &'static str) -> &mut Family {
         // The encoder appends it again. Callers write the whole name, so that a search finds it.
         let name = name.trim_end_matches("_total");
         self.0.push_mut(Family { name, help, kind: MetricType::Counter, series: Vec::new() })
     }
 
+    /// Adds a family of distributions.
     pub fn histogram(&mut self, name: &'static str, help: &'static str) -> &mut Family {
         self.0.push_mut(Family { name, help, kind: MetricType::Histogram, series: Vec::new() })
     }
 
+    /// Returns the text of the scrape.
     pub fn encode(self, format: Format) -> String {
         let (mut registry, mut encoded) = (Registry::default(), String::new());
         registry.register_collector(Box::new(self));

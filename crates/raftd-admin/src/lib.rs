@@ -12,9 +12,7 @@
 //! The node's port then answers `raftctl status`, `health`, `member`, `leader transfer` and `backup`. Without TLS, it accepts
 //! changes and backups only over loopback.
 
-#[doc(hidden)]
 pub mod catalog;
-#[doc(hidden)]
 pub mod families;
 mod service;
 

@@ -106,6 +106,7 @@ impl RunError {
     }
 }
 
+// Hidden because users cannot name the type of an internal crate.
 #[doc(hidden)]
 impl From<ToolError> for RunError {
     fn from(error: ToolError) -> Self {

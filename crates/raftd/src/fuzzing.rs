@@ -13,6 +13,7 @@ use crate::clients::Protocol;
 use crate::clients::admission::{Arrival, Listener};
 use crate::config::EmbeddedInputs;
 use crate::net::{Detected, Handlers, HttpConnection, Tls, read_proxy_header};
+pub use crate::process::load_text;
 use crate::server::Parts;
 
 static SERVER: LazyLock<(Parts, Handlers)> = LazyLock::new(server_without_node);

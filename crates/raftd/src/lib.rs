@@ -36,7 +36,6 @@ mod clients;
 pub mod config;
 mod data_dir;
 pub mod exit;
-#[doc(hidden)]
 pub mod fuzzing;
 mod gateways;
 mod http;
@@ -50,8 +49,6 @@ pub mod server;
 
 pub use kv_service::ServiceLimits;
 pub use node_only::{start, start_on};
-#[doc(hidden)]
-pub use process::load_text;
 pub use process::{cli, main_with};
 pub use raft_node::{Listeners, NodeConfig, NodeId, StartError};
 pub use raftd_syntax::units;
@@ -64,5 +61,5 @@ pub mod machine {
 
 /// The service for clients, from the crate `kv-service`.
 pub mod service {
-    pub use kv_service::{ClientRequest, ClientService, ServiceLimits, Waiting};
+    pub use kv_service::{ClientRequest, ClientService, ServiceLimits, ServiceSettings, Waiting};
 }

@@ -117,7 +117,6 @@ fn print(text: &str) -> Result<(), RunError> {
 ///
 /// # Errors
 /// Those of `raftd` with this input.
-#[doc(hidden)]
 pub fn load_text(arguments: impl IntoIterator<Item = OsString>, text: &[u8]) -> Result<Loaded, RunError> {
     let Invocation::Server(flags) = cli::parse(arguments)? else {
         return Err(RunError::Usage("these arguments start no server".to_owned()));

@@ -179,7 +179,7 @@ async fn the_tools_read_the_directory_or_refuse_it() {
     node.shutdown().await.unwrap();
     check_tools(&raw);
 
-    let snapshot = raft_storage::snapshot_path(&raw, last);
+    let snapshot = raft_storage::internal::snapshot_path(&raw, last);
     let mut bytes = std::fs::read(&snapshot).unwrap();
     *bytes.last_mut().unwrap() ^= 1;
     std::fs::write(snapshot, bytes).unwrap();

@@ -6,7 +6,7 @@ use kv_client::{Comparison, Operation, Relation, Test, Transaction};
 use raftctl::tooling::{Typed, check_command, parse_txn};
 use raftctl::words;
 use raftd::config::Loaded;
-use raftd::load_text;
+use raftd::fuzzing::load_text;
 
 /// The words of `raftd`'s command line on the first line, and behind it the file that `--config` names.
 ///

@@ -5,8 +5,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, SystemTime};
 
+use raft_storage::internal::FileStamp;
 use raft_storage::mem_disk::MemFile;
-use raft_storage::{Disk, DiskFile, FileStamp, MemDisk};
+use raft_storage::{Disk, DiskFile, MemDisk};
 
 /// Sectors are read whole.
 const SECTOR_BYTES: u64 = 512;

@@ -25,7 +25,7 @@
 //! | `run`, `shrink`, `runner`, `trace` | one run; a failing one made smaller; many; in words |
 //!
 //! The simulator supplies disks, network and clocks, and does the work of [`raft_replica::server::Server`],
-//! [`raft_replica::disk::queue::DiskQueue`] and [`kv_client::simulation::Call`]. It decides nothing that a program in production decides.
+//! [`raft_replica::disk::queue::DiskQueue`] and [`kv_client::internal::Call`]. It decides nothing that a program in production decides.
 
 #![expect(clippy::wildcard_enum_match_arm, reason = "checkers look for a few of the many things that happen")]
 

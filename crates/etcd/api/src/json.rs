@@ -42,7 +42,6 @@ pub trait Message: prost::Message + Default + Field + 'static {
     }
 
     /// Reads its protobuf form, for [`crate::grpc::decode`].
-    #[doc(hidden)]
     fn from_protobuf(bytes: Bytes) -> Result<Self, Status> {
         depth::flat(bytes)
     }

@@ -24,7 +24,6 @@ mod json;
 mod messages;
 mod method;
 mod number;
-#[doc(hidden)]
 pub mod snapshot;
 mod status;
 

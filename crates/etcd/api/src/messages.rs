@@ -330,7 +330,6 @@ messages! {
         password: String [string, tag = 2],
     }
     /// A change of password, with the field that [`Login`] lacks. Only for the gateway.
-    #[doc(hidden)]
     PasswordChange {
         name: String [string, tag = 1],
         password: String [string, tag = 2],

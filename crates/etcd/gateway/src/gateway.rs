@@ -53,7 +53,6 @@ impl Gateway {
     }
 
     /// Starts the thread for snapshots now, instead of at the first one.
-    #[doc(hidden)]
     pub fn start_thread(&self) -> std::io::Result<()> {
         self.node.export_thread.start()
     }

@@ -34,24 +34,18 @@ mod node;
 mod reading;
 mod serve;
 mod settings;
-#[doc(hidden)]
 pub mod snapshot;
 pub mod translate;
 mod transport;
-#[doc(hidden)]
 pub mod websocket;
 
 pub use gateway::{Connection, Gateway, is_call};
-#[doc(hidden)]
 pub use memory::{Account, Charge, Pool};
 pub use memory::{MAX_CONNECTION_BYTES, MAX_NODE_BYTES, max_connection_bytes};
-#[doc(hidden)]
 pub use meter::{Ending, Observer};
 pub use node::{Caller, Connect};
 pub use settings::Settings;
-#[doc(hidden)]
 pub use translate::members::member_id;
-#[doc(hidden)]
 pub use transport::pieces::MAX_RESPONSE_BYTES;
 pub use transport::{MAX_REQUEST_BYTES, ResponseBody, STREAM_WINDOW_BYTES, is_grpc, reject};
 

@@ -51,7 +51,6 @@ const MODEST_CALLS: usize = 64;
 const MAX_READS: usize = 256;
 
 /// The limit for one connection where all together may hold `node_bytes`.
-#[doc(hidden)]
 pub fn max_connection_bytes(node_bytes: usize) -> usize {
     MAX_CONNECTION_BYTES.min(node_bytes / 2)
 }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use etcd_api::{ResponseHeader, Status};
 use kv_client::{Client, Credentials, Detailed, Details, NodeStatus, Revision};
 use kv_store::auth::ROOT;
-use raft_net::Workers;
+use raft_net::internal::Workers;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 use tokio::time::Instant;
 

@@ -1,4 +1,4 @@
-//! Between raftd's state and etcd's snapshots (ADR 0047). For `raftd`, and not covered by the promise of compatibility.
+//! Between raftd's state and etcd's snapshots (ADR 0047). For `raftd`.
 //!
 //! Both directions keep keys with their revisions and versions, leases, roles, users and the data of Redis clients. Neither keeps the history.
 

@@ -97,7 +97,6 @@ impl Backup {
     }
 
     /// Where in the log it stands; `None` if the node's release does not say that.
-    #[doc(hidden)]
     #[must_use]
     pub const fn label(&self) -> Option<BackupLabel> {
         self.label
@@ -117,7 +116,6 @@ impl Backup {
     }
 
     /// Requests the next piece and discards it, since a node drops a snapshot that nobody reads for half a minute.
-    #[doc(hidden)]
     pub async fn keep_alive(&mut self) {
         if let Some(part) = self.next {
             // If the failure lasts, `next` reports it.

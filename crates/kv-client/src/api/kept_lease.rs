@@ -67,7 +67,6 @@ fn has_expired(expires: Option<Instant>, now: Instant) -> bool {
 
 impl Client {
     /// Waits until the leases of failed locks are revoked, or for half a minute. For a program that is about to exit.
-    #[doc(hidden)]
     pub async fn finish_clean_ups(&self) {
         let clean_ups = &self.shared.clean_ups;
 

@@ -99,7 +99,6 @@ impl Client {
     }
 
     /// Lists the leases that the first endpoint knows, without asking a leader. For a gateway.
-    #[doc(hidden)]
     pub async fn local_leases(&self) -> Result<Leases, Error> {
         Ok(self.leases_with(ReadOptions::default(), Consistency::Local).await?.found)
     }

@@ -72,7 +72,6 @@ impl Client {
 
     /// The same, unless `give_up` is ready while another client has the lock. Then it leaves the queue, and returns `None`.
     /// After an error it does so in the background ([`Client::finish_clean_ups`]). For `raftctl lock`.
-    #[doc(hidden)]
     pub async fn lock_unless(
         &self,
         name: &[u8],
@@ -195,7 +194,6 @@ impl Lock {
     }
 
     /// Returns once the lock is lost, its key is deleted, or its lease has less than `margin` left. For `raftctl lock`.
-    #[doc(hidden)]
     pub async fn endangered(&self, margin: Duration) {
         let mut expires = self.lease.expires.clone();
         let expiring = async {

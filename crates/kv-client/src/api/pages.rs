@@ -82,7 +82,6 @@ impl Drop for Pin {
 
 impl Client {
     /// Prepares a read of `keys`, at a revision or else in the current state.
-    #[doc(hidden)]
     pub fn pages(&self, keys: Keys, at: Option<Revision>, wanted: Wanted, consistency: Consistency) -> Pages {
         Pages::new(Pin::new(self, consistency), View::At(at.map_or(At::Now, At::Named)), keys, wanted)
     }
@@ -128,7 +127,6 @@ impl Pages {
     }
 
     /// How recent the state of its pages must be.
-    #[doc(hidden)]
     pub fn consistency(&self) -> Consistency {
         self.pin.consistency
     }

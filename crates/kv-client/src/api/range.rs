@@ -152,7 +152,6 @@ impl Client {
     }
 
     /// Writes keys and leases of another store with their metadata. Returns the store's revision. For `raftctl import`.
-    #[doc(hidden)]
     pub async fn import(&self, import: kv_store::protocol::Import) -> Result<Revision, Error> {
         Ok(self.write_op(Write::Import(Box::new(import))).await?.revision)
     }

@@ -30,7 +30,6 @@ pub struct Ran<'o> {
 
 impl Client {
     /// Runs an operation without its reads. One that only reads has this consistency.
-    #[doc(hidden)]
     pub async fn run<'o>(&self, op: &'o Op, consistency: Consistency) -> Result<Ran<'o>, Error> {
         op.validate().map_err(|refusal| Error::refused(&refusal))?;
 

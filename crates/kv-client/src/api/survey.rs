@@ -12,7 +12,6 @@ use crate::call::request::CallRequest;
 use crate::client::{Client, unexpected};
 use crate::error::Error;
 
-#[doc(hidden)]
 impl Client {
     /// Returns a page of changes, and the store's revision.
     pub async fn history(&self, wanted: History, consistency: Consistency) -> Result<(HistoryPage, Revision), Error> {

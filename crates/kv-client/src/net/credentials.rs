@@ -57,8 +57,7 @@ impl Credentials {
         self.secrets().token.clone()
     }
 
-    /// The user and its password, for another protocol. Not covered by the promise of compatibility.
-    #[doc(hidden)]
+    /// The user and its password, for another protocol.
     pub fn login(&self) -> Option<(&str, Password)> {
         Some((&self.user, self.secrets().password.clone()?))
     }

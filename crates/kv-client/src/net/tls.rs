@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-use raft_tls::{Certificates, Context, Files, Purpose, Side};
+use raft_tls::internal::Side;
+use raft_tls::{Certificates, Context, Files, Purpose};
 
 use crate::error::{Error, ErrorKind};
 
@@ -30,15 +31,13 @@ impl Tls {
             .map_err(|error| Error::new(ErrorKind::Invalid, error.to_string()))
     }
 
-    /// Encrypts a connection of another protocol. Not covered by the promise of compatibility.
-    #[doc(hidden)]
+    /// Encrypts a connection of another protocol.
     #[must_use]
     pub fn encryption(&self) -> &dyn raft_net::Encryption {
         &self.0
     }
 
-    /// Returns what is wrong with the files. Not covered by the promise of compatibility.
-    #[doc(hidden)]
+    /// Returns what is wrong with the files.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
         self.0.certificates().warnings(Side::Client).iter().map(ToString::to_string).collect()

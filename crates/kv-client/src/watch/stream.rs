@@ -92,7 +92,6 @@ impl Client {
     }
 
     /// The same for a gateway. The watches of this stream wait until its reader calls [`WatchStream::give_credit`].
-    #[doc(hidden)]
     pub async fn paced_watch_stream(&self) -> Result<WatchStream, Error> {
         let stream = self.open_stream(MAX_PACED_FRAMES).await?;
         stream.post_credit(CREDIT_BYTES);
@@ -150,7 +149,6 @@ impl WatchStream {
 
     /// The same for a gateway: the changes of a revision come in the order in which they were written, and those of a large one
     /// first as a preview if it wants `previews`.
-    #[doc(hidden)]
     pub fn start_relayed(&mut self, request: KeysWatchRequest, previews: bool) -> WatchId {
         let KeysWatchRequest { keys, from, previous } = request;
         let request = disguise::op_request(&OpRequest::RelayedWatch { keys, from, previous, previews });
@@ -170,13 +168,11 @@ impl WatchStream {
     }
 
     /// Whether the reader of a paced stream has taken so much that the node may be waiting for credit.
-    #[doc(hidden)]
     pub const fn needs_credit(&self) -> bool {
         self.taken_bytes >= CREDIT_BYTES / 2
     }
 
     /// Lets the node push as much as the reader has taken. To be called once that has left the reader's memory.
-    #[doc(hidden)]
     pub fn give_credit(&mut self) {
         let taken_bytes = std::mem::take(&mut self.taken_bytes);
         self.post_credit(taken_bytes);
@@ -206,7 +202,6 @@ impl WatchStream {
     }
 
     /// The same, with previews.
-    #[doc(hidden)]
     pub async fn next_relayed(&mut self) -> Result<Relayed, Error> {
         loop {
             let frame = if self.connection.is_open() { self.frames.recv().await } else { self.frames.try_recv().ok() };

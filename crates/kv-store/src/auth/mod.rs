@@ -82,7 +82,6 @@ impl Auth {
     }
 
     /// The name of the user with this identity, if that still exists.
-    #[doc(hidden)]
     pub fn name_of(&self, identity: Identity) -> Option<&str> {
         self.tables.users.iter().find(|(_, user)| user.id == identity.user).map(|(name, _)| name.as_str())
     }
@@ -112,13 +111,11 @@ impl Auth {
     }
 
     /// Whether `identity` may write every possible one of these keys now.
-    #[doc(hidden)]
     pub fn may_write(&self, identity: Identity, keys: &Keys) -> bool {
         !self.is_enabled() || self.index.check_write_of(identity, keys).is_ok()
     }
 
     /// The keys that `identity` may read, in order.
-    #[doc(hidden)]
     pub fn readable(&self, identity: Identity) -> Vec<Keys> {
         self.is_enabled()
             .then(|| self.index.readable(identity))

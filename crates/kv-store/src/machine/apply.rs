@@ -100,7 +100,6 @@ impl KvStore {
     }
 
     /// Notes an entry that another part of the state machine applies, so that a backup states how far the whole machine is.
-    #[doc(hidden)]
     pub fn skip_entry(&mut self, index: u64) {
         self.applied_index = self.applied_index.max(index);
     }

@@ -4,7 +4,6 @@ use super::KvStore;
 use crate::execute;
 use crate::model::{Change, ChangeError, Import, PasswordHash, Refusal};
 
-#[doc(hidden)]
 impl KvStore {
     /// Adds keys and leases without an entry of the log, and keeps no history of that.
     pub fn load(&mut self, import: &Import) -> Result<(), Refusal> {

@@ -24,7 +24,6 @@ impl KvStore {
 
     /// Moves the keys and their history to another store, which the caller drops before it restores a snapshot. This one keeps its
     /// users, leases and revision, but must not be read or changed any more.
-    #[doc(hidden)]
     #[must_use]
     pub fn vacate(&mut self) -> Self {
         Self { store: self.store.vacate(), ..Self::default() }

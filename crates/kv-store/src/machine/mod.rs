@@ -93,7 +93,6 @@ impl KvStore {
 
     /// The same, but revisions and leases continue at `clock` if that is an increase. With a clock that runs faster than any
     /// cluster writes, two histories that begin from the same state share no number.
-    #[doc(hidden)]
     pub fn begin_new_history_at(&mut self, clock: u64) {
         let beyond = |last: u64| if clock > last { clock } else { last + NEW_HISTORY_DISTANCE };
         self.store.begin_history(Revision(beyond(self.revision().0)));
@@ -203,13 +202,11 @@ impl KvStore {
     }
 
     /// The roster of the members.
-    #[doc(hidden)]
     pub const fn roster(&self) -> &Roster {
         self.store.roster()
     }
 
     /// Whether this process has refused a write for the quota, and there is no more room since.
-    #[doc(hidden)]
     pub fn is_full(&self) -> bool {
         self.store.is_full()
     }

@@ -10,7 +10,6 @@ use crate::{execute, plain};
 
 impl KvStore {
     /// The response to a client's read at cluster time `now`.
-    #[doc(hidden)]
     pub fn respond(&self, read: &AnyRead, now: Stamp) -> ReadResponse {
         let now = now.max(self.latest_stamp);
         match read {

@@ -6,7 +6,6 @@ use crate::model::{EventOrder, Keys, Revision};
 use crate::protocol::AnyRead;
 use crate::store::{Event, Footprint};
 
-#[doc(hidden)]
 impl KvStore {
     /// Keeps the state at `revision` and all changes since in memory, even if they are compacted. It replaces the last pin.
     pub fn pin(&self, revision: Option<Revision>) {

@@ -65,7 +65,6 @@ impl Accesses for Op {
 
 impl Op {
     /// The keys that it may write, without those of the operations in it, and whether it sets them rather than deletes them.
-    #[doc(hidden)]
     pub fn keys_written(&self) -> Option<(Keys, bool)> {
         match self {
             Self::Get(_) | Self::GetAt(..) | Self::Txn(_) => None,

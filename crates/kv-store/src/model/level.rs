@@ -11,7 +11,6 @@ pub const OPS_LEVEL: u32 = 3;
 pub const ANY_SIZE_LEVEL: u32 = 4;
 
 /// The feature level from which snapshots keep the order in which each revision wrote its keys.
-#[doc(hidden)]
 pub const EVENT_ORDER_LEVEL: u32 = 6;
 
 /// The highest [feature level](crate#feature-levels) that this crate knows.

@@ -28,7 +28,6 @@ pub enum Op {
     /// Compares keys, then runs one of two lists of operations.
     Txn(Txn),
     /// Reads keys as they were at a revision before the transaction. It needs feature level 4.
-    #[doc(hidden)]
     GetAt(Get, Revision),
 }
 
@@ -207,7 +206,6 @@ impl Op {
     }
 
     /// Whether its results may be large, as they return what is in the store.
-    #[doc(hidden)]
     pub fn returns_keys(&self) -> bool {
         self.parts().any(|op| match op {
             Self::Get(_) | Self::GetAt(..) => true,

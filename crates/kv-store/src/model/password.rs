@@ -100,11 +100,11 @@ pub struct PasswordHash {
     pub stored_key: [u8; 32],
 }
 
-#[doc(hidden)]
 impl PasswordHash {
     /// How many bytes a hash of bcrypt has.
     pub const BCRYPT_BYTES: usize = 23;
 
+    /// Whether it is a bcrypt hash, as etcd makes them.
     pub const fn is_of_bcrypt(&self) -> bool {
         self.memory_kib == 0
     }

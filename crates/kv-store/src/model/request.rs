@@ -25,13 +25,10 @@ pub enum Write {
     Compact(Revision),
     /// Runs an operation without its reads, and returns an [`Outline`](super::Outline). The node that takes it pins the
     /// revision before it, so that the client can read from the history.
-    #[doc(hidden)]
     Outlined(Op, PinId),
     /// Writes keys and leases of another store. Its effect is [`Set`](crate::Effect::Set).
-    #[doc(hidden)]
     Import(Box<Import>),
     /// Changes the roster. Its effect is [`Set`](crate::Effect::Set), and says whether that was possible.
-    #[doc(hidden)]
     Roster(Box<RosterChange>),
 }
 
@@ -51,10 +48,8 @@ pub enum Read {
         keys_from: Option<Bytes>,
     },
     /// The same as [`Write::Outlined`] for an operation that only reads.
-    #[doc(hidden)]
     Outlined(Op, PinId),
     /// Reads the next page of each listing, as far as they fit into one response ([`Listed`](super::Listed)).
-    #[doc(hidden)]
     List {
         /// What to read.
         listings: Vec<Listing>,
@@ -64,7 +59,6 @@ pub enum Read {
         keeps_pin: bool,
     },
     /// Reads the history, or many leases ([`Surveyed`](super::Surveyed)).
-    #[doc(hidden)]
     Survey(Survey),
 }
 

@@ -30,7 +30,6 @@ pub enum Right<'a> {
     /// The permission to read all that an operation compares and gets.
     ReadOp(&'a Op),
     /// The permission to read all that these listings may return.
-    #[doc(hidden)]
     ReadListings(&'a [Listing]),
 }
 

@@ -114,7 +114,6 @@ impl<P> Change<P> {
     }
 
     /// The user whose password it may replace. A user that it adds has had none.
-    #[doc(hidden)]
     pub fn replaces_password_of(&self) -> Option<&str> {
         match self {
             Self::Enable { .. } => Some(ROOT),
@@ -133,7 +132,6 @@ impl<P> Change<P> {
     }
 
     /// The feature level from which it can be applied.
-    #[doc(hidden)]
     pub const fn level(&self) -> u32 {
         match self {
             Self::Enable { .. }

@@ -61,7 +61,6 @@ impl From<KeyChange> for WatchEvent {
 
 impl Txn {
     /// Its plain form, if that can express it.
-    #[doc(hidden)]
     pub fn to_plain(&self) -> Option<Transaction> {
         Some(Transaction {
             comparisons: self.compares.iter().map(comparison).collect::<Option<_>>()?,
@@ -72,7 +71,6 @@ impl Txn {
 
     /// The same, only if the result is also the same. It is not for a transaction that reads keys: the plain results do
     /// not name a key's lease, and end at 1 MiB instead of 1.5 MiB.
-    #[doc(hidden)]
     pub fn to_equivalent_plain(&self) -> Option<Transaction> {
         self.to_plain().filter(|form| !form.reads() && form.longest_list() <= MAX_TRANSACTION_OPERATIONS)
     }
@@ -80,7 +78,6 @@ impl Txn {
 
 impl OperationResult {
     /// The result of an operation of [`Txn::to_equivalent_plain`]; `None` for that of a read, which it cannot have.
-    #[doc(hidden)]
     pub const fn to_model(&self) -> Option<OpResult> {
         match *self {
             Self::Set => Some(OpResult::Put),

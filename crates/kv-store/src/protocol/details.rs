@@ -57,27 +57,21 @@ pub struct Details {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub memory: Option<Box<NodeMemory>>,
     /// For a gateway. Only with the node's status.
-    #[doc(hidden)]
     #[serde(skip)]
     pub notes: Option<Box<ClusterNotes>>,
     /// For `raftctl`. Only with the node's status.
-    #[doc(hidden)]
     #[serde(skip)]
     pub annex: Option<Box<AnnexStatus>>,
     /// For `raftctl`. Only with the node's status, while replication is slow.
-    #[doc(hidden)]
     #[serde(skip)]
     pub replication: Option<Box<SlowReplication>>,
     /// For `raftctl`: why the node cannot serve its clients. Only with its status.
-    #[doc(hidden)]
     #[serde(skip)]
     pub trouble: Option<String>,
     /// For `raftctl`. Only with the node's status, while it knows no leader.
-    #[doc(hidden)]
     #[serde(skip)]
     pub leaderless: Option<Box<Leaderless>>,
     /// For `raftctl` and a gateway. Only with the node's status.
-    #[doc(hidden)]
     #[serde(skip)]
     pub own_data: Option<Box<OwnData>>,
     /// Whether the node listens on a network address, and refuses the clients there for lack of users. Only with its status.
@@ -85,8 +79,7 @@ pub struct Details {
     pub refuses_other_hosts: bool,
 }
 
-/// What a node says of its own copy of the data. Not covered by the compatibility promise.
-#[doc(hidden)]
+/// What a node says of its own copy of the data.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OwnData {
     /// Until it has caught up with a leader since its start: how many entries of its log its state lacks.
@@ -97,8 +90,7 @@ pub struct OwnData {
     pub folders_set_aside: Vec<String>,
 }
 
-/// What a node without a leader is waiting for. For `raftctl`; not covered by the compatibility promise.
-#[doc(hidden)]
+/// What a node without a leader is waiting for. For `raftctl`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Leaderless {
     /// For how long it has known no leader, at most since its start.

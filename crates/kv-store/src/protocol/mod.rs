@@ -62,10 +62,13 @@ pub use self::wire::{
     ResponseBody,
 };
 pub use crate::encoding::Unreadable;
+pub use crate::model::EVENT_ORDER_LEVEL;
 pub use crate::model::{
     ANY_SIZE_LEVEL, AgedChange, At, Direction, EventOrder, History, HistoryPage, HistoryPlace, Import, ImportedLease,
     ImportedValue, LISTED_BYTES, Listed, ListedItem, Listing, MAX_LARGE_OP_DEPTH, MAX_LARGE_OP_PARTS, MAX_LISTED_SPANS,
     MAX_LONG_KEY_BYTES, MemberRecord, Order, Outline, PinId, Profile, Quoted, Rejection, Roster, RosterChange,
     Shortened, SizeLimits, Span, Summary, Survey, Surveyed, Trail, Wanted,
 };
+pub use crate::snapshot::preface_bytes;
+pub use crate::snapshot::{SnapshotReader, SnapshotRest};
 pub use crate::store::Footprint;

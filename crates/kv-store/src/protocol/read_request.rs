@@ -32,7 +32,6 @@ pub enum OpRequest {
     /// Returns a revision up to which all watches of the connection have received everything, and beyond which nothing.
     Progress,
     /// Starts a watch for a gateway. The changes of a revision come in the order in which they were written.
-    #[doc(hidden)]
     RelayedWatch {
         /// As in [`Self::Watch`].
         keys: Keys,
@@ -44,22 +43,16 @@ pub enum OpRequest {
         previews: bool,
     },
     /// Asks the node about itself.
-    #[doc(hidden)]
     Inquiry(Inquiry),
     /// Returns a page of the keys in the annex, with their sizes.
-    #[doc(hidden)]
     ListAnnex(AnnexListing, Consistency),
     /// Returns applied entries of the log.
-    #[doc(hidden)]
     CopyLog(LogRequest),
     /// Returns a part of a transfer.
-    #[doc(hidden)]
     Transfer(Box<TransferRequest>),
     /// Ends the transfer with this ID.
-    #[doc(hidden)]
     EndTransfer(u64),
     /// Lets the node push so many more bytes to this connection. From the first such request on, its watches wait while it has none.
-    #[doc(hidden)]
     Credit(u32),
 }
 
@@ -89,7 +82,6 @@ pub enum WatchPush {
     /// The server has ended the watch.
     Ended(RequestError),
     /// Changes of a large revision, which follow again. A gateway can work out the length of its message without keeping them.
-    #[doc(hidden)]
     Preview(Vec<KeyChange>),
 }
 

@@ -37,7 +37,6 @@ impl Reply {
     }
 
     /// How many keys the write has deleted. Unlike those that it sets, the request does not name them.
-    #[doc(hidden)]
     pub fn deleted_keys(&self) -> u64 {
         let sum = |results: &[OpResult]| -> u64 {
             results.iter().map(|result| if let OpResult::Deleted { keys, .. } = result { *keys } else { 0 }).sum()

@@ -29,7 +29,6 @@ impl SnapshotReader {
     }
 
     /// With `past`, it hands out the keys of that revision instead. They are right only if the history reaches back to it.
-    #[doc(hidden)]
     pub fn at(limits: Limits, past: Option<Revision>) -> Self {
         Self(RestoringStore::checking(limits, CheckedKeys::listing(past)))
     }
@@ -44,7 +43,6 @@ impl SnapshotReader {
     }
 
     /// As [`RestoringStore::push_with_annex`].
-    #[doc(hidden)]
     pub fn push_with_annex(
         &mut self,
         chunk: &[u8],
@@ -63,7 +61,6 @@ impl SnapshotReader {
     }
 
     /// Also returns the oldest revision in the history, and the cluster time from which the leases count their time left.
-    #[doc(hidden)]
     pub fn finish_with_extent(self) -> Result<(SnapshotRest, Revision, Stamp), SnapshotError> {
         let machine = self.0.finish()?;
         let stamp = machine.latest_stamp();

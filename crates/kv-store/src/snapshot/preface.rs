@@ -29,7 +29,6 @@ const ORDER_HEADER_BYTES: usize = 8 + 4;
 const RUN_BYTES: usize = 4 + 4;
 
 /// The size of the preface of a snapshot, given its first piece; 0 if it has none.
-#[doc(hidden)]
 #[must_use]
 pub fn preface_bytes(first_piece: &[u8]) -> u64 {
     let Some(&[MARKER, size @ ..]) = first_piece.first_chunk::<HEADER_BYTES>() else { return 0 };

@@ -46,7 +46,6 @@ impl SnapshotCheck {
     }
 
     /// As [`RestoringStore::push_with_annex`].
-    #[doc(hidden)]
     pub fn push_with_annex(&mut self, chunk: &[u8], annex: &mut dyn FnMut(&[u8])) -> Result<(), SnapshotError> {
         self.0.push_with_annex(chunk, annex)
     }
@@ -203,7 +202,6 @@ impl RestoringStore {
     }
 
     /// The same for a larger state machine: `annex` is called with each of its blocks.
-    #[doc(hidden)]
     pub fn push_with_annex(&mut self, chunk: &[u8], annex: &mut dyn FnMut(&[u8])) -> Result<(), SnapshotError> {
         if let Stage::Failed(error) = &self.stage {
             return Err(error.clone());

@@ -195,7 +195,6 @@ impl SnapshotCursor {
     }
 
     /// Puts the rest of a larger state machine before the store. `blocks` returns its next block, of about so many bytes.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_annex(
         self,

@@ -1,7 +1,8 @@
 //! The order in which a revision wrote its keys: every replica has it, also from a snapshot, and no backup does.
 
 use kv_store::protocol::ANY_SIZE_LEVEL;
-use kv_store::{Damage, EVENT_ORDER_LEVEL, KvStore, Limits, Revision, SnapshotError, preface_bytes};
+use kv_store::protocol::{EVENT_ORDER_LEVEL, preface_bytes};
+use kv_store::{Damage, KvStore, Limits, Revision, SnapshotError};
 use xxhash_rust::xxh3::xxh3_128;
 
 use crate::ops::{all_of, put, restored};

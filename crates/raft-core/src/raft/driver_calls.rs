@@ -64,7 +64,6 @@ impl Raft {
 
     /// Sends `follower` the latest snapshot instead of an earlier one that it waits for. For a driver that writes the data of a
     /// snapshot only when it is needed.
-    #[doc(hidden)]
     pub fn send_latest_snapshot(&mut self, now: Instant, follower: NodeId, effects: &mut Vec<Effect>) {
         self.step_with(now, effects, |Self { shared, role }| {
             if let Role::Leader(leader) = role {
@@ -85,7 +84,6 @@ impl Raft {
     }
 
     /// Sets the health of each follower as a transfer target.
-    #[doc(hidden)]
     pub fn note_target_health(&mut self, health_of: impl Fn(NodeId) -> TargetHealth) {
         let Role::Leader(leader) = &mut self.role else { return };
 

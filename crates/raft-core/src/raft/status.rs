@@ -142,7 +142,6 @@ impl Raft {
     }
 
     /// Whether any configuration in the snapshot or the log names this server with its disk.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_named_in_log(&self) -> bool {
         self.shared.membership.has_ever_had(self.shared.id(), self.shared.config.disk)
@@ -195,7 +194,6 @@ impl Raft {
     }
 
     /// For a leader: the target that a transfer would have now.
-    #[doc(hidden)]
     #[must_use]
     pub fn successor(&self) -> Option<NodeId> {
         let Role::Leader(leader) = &self.role else { return None };
@@ -203,7 +201,6 @@ impl Raft {
     }
 
     /// For a leader: what [`Raft::note_target_health`] has said of a follower.
-    #[doc(hidden)]
     #[must_use]
     pub fn health_of(&self, follower: NodeId) -> Option<TargetHealth> {
         let Role::Leader(leader) = &self.role else { return None };

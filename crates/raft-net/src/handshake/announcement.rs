@@ -25,22 +25,17 @@ pub struct Announcement {
     /// How much the server is preferred as the leader, if its operator has said so.
     pub leader_priority: Option<u8>,
     /// Whether the dialling leader has been asked to add the server that it dials.
-    #[doc(hidden)]
     pub is_invitation: bool,
     /// What the server accepts on its links beside the messages of the first release: 1 if it keeps the chunks of a snapshot
     /// that arrive while it stores an earlier one.
-    #[doc(hidden)]
     pub link_version: u32,
     /// A random number of the process. Two processes on copies of one disk can have the same incarnation.
-    #[doc(hidden)]
     pub process: Option<u64>,
     /// What the sender has heard from the disk in `to_disk`.
-    #[doc(hidden)]
     pub promises: Promises,
 }
 
 /// What a peer has heard from a disk. A disk that has less has been rolled back, or is a copy.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Promises {
     /// Its latest start.

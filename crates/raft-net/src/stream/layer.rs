@@ -136,7 +136,8 @@ mod tests {
     use tokio::net::{TcpListener, TcpStream};
 
     use super::*;
-    use crate::{PauseDetector, Stream};
+    use crate::Stream;
+    use crate::internal::PauseDetector;
 
     /// A layered stream, the other end of its layer, and the other end of its socket, which stays open.
     async fn layered() -> (Stream, DuplexStream, TcpStream) {

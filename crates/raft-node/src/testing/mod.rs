@@ -45,7 +45,6 @@ mod observer;
 mod offline_machine;
 mod oracle;
 mod recording;
-#[doc(hidden)]
 pub mod rig;
 mod upgrade;
 mod violation;

@@ -1,6 +1,5 @@
 //! Watches the nodes of a test cluster: passes what they commit to the oracle, and checks what they do against it.
 
-use raft_replica::machine::kind::durable_of;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -9,6 +8,7 @@ use raft_core::{Effect, Entry, Instant, LogIndex, LogPosition, NodeId};
 use raft_replica::error::NodeError;
 use raft_replica::guards::Guard;
 use raft_replica::machine::StateMachine;
+use raft_replica::machine::kind::durable_of;
 use raft_replica::messages::answer::Answer;
 use raft_replica::observe::event::NodeEvent;
 use raft_replica::replica::Settings;

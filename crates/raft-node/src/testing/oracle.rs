@@ -3,13 +3,13 @@
 //! Three machines outside the cluster get every entry. The first defines what is right. The second must agree with it, or `apply` is
 //! not deterministic. The third is restored from the second's snapshots again and again, and must agree too.
 
-use raft_replica::machine::kind::durable_of;
 use std::rc::Rc;
 
 use bytes::Bytes;
 use raft_core::{ClusterId, Entry, LogIndex, Payload};
 use raft_replica::machine::StateMachine;
 use raft_replica::machine::durable::machine::{MachineError, Mark};
+use raft_replica::machine::kind::durable_of;
 
 use super::host::Host;
 use super::offline_machine::{self, Fingerprint, Item};

@@ -1,6 +1,5 @@
 //! Backups, restores and the recovery from a lost majority, for machines in memory and on disk.
 
-use crate::trio::start_on_socket;
 use std::collections::BTreeMap;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -13,6 +12,7 @@ use crate::durable_node::{append, kilobytes, open};
 use crate::machine::{List, command};
 use crate::node::{TIMEOUT, single_node_config};
 use crate::redb_store::{Store, write_field};
+use crate::trio::start_on_socket;
 use crate::trio::{Numbers, Trio, eventually};
 
 fn numbers() -> Typed<Numbers> {

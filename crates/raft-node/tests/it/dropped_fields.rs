@@ -1,6 +1,5 @@
 //! A node never drops data that is stored, and a program names the fields that it gives up (ADR 0073).
 
-use crate::trio::start_on_socket;
 use std::time::Duration;
 
 use raft_node::{Answer, App, Committed, FeatureLevels, Node, NodeEvent, Typed};
@@ -10,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::apps::AppCluster;
 use crate::cluster::n;
 use crate::node::TIMEOUT;
+use crate::trio::start_on_socket;
 use crate::trio::{Trio, eventually};
 
 /// The line that the refusals in these tests print.

@@ -1,6 +1,5 @@
 //! Three nodes embedded in one program, on ports that the system chose, and with requests that wait for elections.
 
-use crate::trio::start_on_socket;
 use std::collections::BTreeMap;
 use std::net::TcpListener;
 use std::sync::mpsc::sync_channel;
@@ -12,6 +11,7 @@ use tempfile::TempDir;
 
 use crate::cluster::n;
 use crate::machine::{List, command, length_in};
+use crate::trio::start_on_socket;
 
 /// Long enough that only a hanging test reaches it.
 const TIMEOUT: Duration = Duration::from_secs(60);

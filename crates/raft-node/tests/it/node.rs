@@ -1,6 +1,5 @@
 //! The life of a `Node` with threads, sockets and files: start, recovery, shutdown, failure.
 
-use crate::trio::start_on_socket;
 use std::assert_matches;
 use std::collections::BTreeMap;
 use std::net::TcpListener;
@@ -12,6 +11,7 @@ use tempfile::TempDir;
 
 use crate::cluster::n;
 use crate::machine::{List, command, length_in};
+use crate::trio::start_on_socket;
 use crate::trio::{Trio, eventually, freeze};
 
 /// Long enough that only a hanging test reaches it.

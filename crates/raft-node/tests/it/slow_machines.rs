@@ -1,6 +1,5 @@
 //! The library's test cluster with state machines that take time, and clients that write at a fixed rate.
 
-use raft_replica::machine::kind::durable_of;
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -11,6 +10,7 @@ use raft_core::{Instant, NodeId};
 use raft_node::testing::Host;
 use raft_node::testing::rig::{Probe, Program, Rig, ServerOf, Step};
 use raft_node::{Answer, App, Committed, Durable, StateMachine, Typed};
+use raft_replica::machine::kind::durable_of;
 use raft_replica::replica::work::Work;
 use raft_replica::replica::{Request, Settings};
 

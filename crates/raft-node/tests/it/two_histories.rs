@@ -9,7 +9,8 @@ use raft_node::{Answer, Failure};
 use raft_replica::disk::data_dir::LogPlace;
 use raft_replica::messages::peer::PeerMessage;
 use raft_replica::replica::PeerEvent;
-use raft_storage::{Mark, MemDisk};
+use raft_storage::MemDisk;
+use raft_storage::internal::Mark;
 use rand_core::{Rng, SeedableRng};
 use rand_pcg::Pcg64Mcg;
 

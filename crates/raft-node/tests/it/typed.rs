@@ -1,6 +1,5 @@
 //! Typed commands are applied exactly once, and their versions wait for the cluster (ADR 0065).
 
-use crate::trio::start_on_socket;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -13,6 +12,7 @@ use tokio::task::JoinSet;
 
 use crate::cluster::n;
 use crate::node::{TIMEOUT, single_node_config};
+use crate::trio::start_on_socket;
 use crate::trio::{Numbers, Trio, eventually, freeze};
 
 fn numbers() -> Typed<Numbers> {

@@ -1,6 +1,5 @@
 //! The upgrade of an app changes no data in silence (ADR 0073).
 
-use crate::trio::start_on_socket;
 use std::time::Duration;
 
 use raft_node::cluster::Trouble;
@@ -12,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use crate::apps::AppCluster;
 use crate::cluster::n;
 use crate::node::TIMEOUT;
+use crate::trio::start_on_socket;
 use crate::trio::{Trio, eventually};
 
 #[derive(Default, Serialize, Deserialize)]

@@ -67,7 +67,6 @@ impl<D: Disk> LogReader<D> {
     }
 
     /// Whether the entry at `index` precedes the first segment. Unlike a read, this finds that out without a search of the whole log.
-    #[doc(hidden)]
     pub fn is_removed(&mut self, index: LogIndex) -> Result<bool, OpenError> {
         self.list_segments()?;
         Ok(self.segments.values().next().is_some_and(|first| index <= first.header.start.last_index))

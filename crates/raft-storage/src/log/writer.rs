@@ -80,7 +80,7 @@ pub(crate) struct LogWriter<F> {
     last_index: LogIndex,
     /// The segments of the log, the active one last.
     segments: VecDeque<SegmentEntries>,
-    /// How many of the first segments are compacted, and stay only for the [retention](crate::Retention).
+    /// How many of the first segments are compacted, and stay only for the [retention](crate::internal::Retention).
     compacted: usize,
     /// How many changes of the current call are durable. It stays above 0 only after a lack of space: the call is then
     /// retried, and continues there.

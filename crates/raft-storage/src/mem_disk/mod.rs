@@ -197,7 +197,6 @@ impl MemDisk {
     }
 
     /// Takes away the folders that were set aside, as an operator does.
-    #[doc(hidden)]
     pub fn take_folders_set_aside(&self) -> Vec<Self> {
         std::mem::take(&mut self.lock().folders).into_values().collect()
     }
@@ -382,7 +381,6 @@ impl MemFile {
     ///
     /// # Errors
     /// If the disk was made to fail.
-    #[doc(hidden)]
     pub fn set_len(&mut self, size_bytes: u64) -> io::Result<()> {
         let mut state = self.disk.lock();
         state.count_call()?;

@@ -191,7 +191,6 @@ impl<D: Disk> Snapshots<D> {
     ///
     /// # Errors
     /// [`SnapshotError::Io`].
-    #[doc(hidden)]
     pub fn reinstate(
         &mut self,
         check: impl FnOnce(LogPosition, &mut dyn Iterator<Item = Bytes>) -> Result<(), String>,
@@ -252,7 +251,6 @@ impl<D: Disk> Snapshots<D> {
     ///
     /// # Errors
     /// Like [`Snapshots::read_data`].
-    #[doc(hidden)]
     pub fn read_file(
         &mut self,
         last: LogPosition,

@@ -74,7 +74,6 @@ impl<D: Disk> Storage<D> {
     ///
     /// # Errors
     /// [`WriteError`], but never for a lack of space. The process must stop.
-    #[doc(hidden)]
     pub fn check_files(&mut self) -> Result<FileCheck, WriteError> {
         let mut check = FileCheck::Inconclusive;
         let checked = self.growing(|storage| {
@@ -90,7 +89,6 @@ impl<D: Disk> Storage<D> {
     }
 
     /// Returns a file that the next start would miss. It changes nothing, since the server is stopping.
-    #[doc(hidden)]
     pub fn lost_file(&mut self) -> Option<String> {
         let names = match self.disk.list() {
             Err(error) if error.kind() == ErrorKind::NotFound => Vec::new(),

@@ -77,7 +77,6 @@ impl<D: Disk> Storage<D> {
     }
 
     /// Like [`Storage::open_keeping`], in bounded memory even if the log is corrupt.
-    #[doc(hidden)]
     pub fn open_within(
         mut disk: D,
         mut options: Options,

@@ -4,7 +4,8 @@ use std::fs;
 use std::time::{Duration, SystemTime};
 
 use raft_core::LogPosition;
-use raft_storage::{Disk, FileCheck, FsDisk, Mark, MemDisk, Storage, WriteError};
+use raft_storage::internal::{FileCheck, Mark};
+use raft_storage::{Disk, FsDisk, MemDisk, Storage, WriteError};
 
 use crate::helpers::{FIRST_SEGMENT, append, options, raise_feature_level, reopen, sized, small_segments, write};
 
@@ -213,7 +214,7 @@ fn a_disk_is_outdated_until_it_has_a_new_id() {
     let damage = || raft_storage::verify(disk.clone(), &mut |_| {}).unwrap().damage;
     assert!(matches!(&damage()[..], [found] if found.what.contains("rolled back")));
 
-    raft_storage::discard_identity(disk.clone()).unwrap();
+    raft_storage::internal::discard_identity(disk.clone()).unwrap();
     assert!(!damage().is_empty());
     let (renewed, _) = reopen(&disk.copy_after_crash(), 3);
     assert_eq!(renewed.mark(), None);
@@ -230,7 +231,7 @@ fn what_a_disk_gives_up_stays_readable_and_only_an_operator_makes_room_for_more(
         let (mut storage, _) = Storage::open(disk.clone(), options(1)).unwrap();
         raise_feature_level(&mut storage);
         storage.append(&[write(1, &entries(count))]).unwrap();
-        raft_storage::discard_identity(disk.clone()).unwrap();
+        raft_storage::internal::discard_identity(disk.clone()).unwrap();
     }
 
     let refusal = Storage::open(disk.clone(), options(1)).unwrap_err().to_string();
@@ -259,6 +260,6 @@ fn the_recorded_commit_belongs_to_one_disk_id() {
     storage.check_files().unwrap();
     assert_eq!(reopen(&disk, 2).0.notices().committed(), committed);
 
-    raft_storage::discard_identity(disk.clone()).unwrap();
+    raft_storage::internal::discard_identity(disk.clone()).unwrap();
     assert_eq!(reopen(&disk, 3).0.notices().committed(), LogPosition::ORIGIN);
 }

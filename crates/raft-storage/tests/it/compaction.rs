@@ -1,7 +1,8 @@
 //! Compaction: a snapshot replaces the beginning of the log, or all of it (§5.1).
 
 use raft_core::{Entry, HardState, LogIndex, LogPosition, Term, Write, WriteNumber};
-use raft_storage::{LoadLimits, LogReader, MemDisk, Snapshots, Storage};
+use raft_storage::internal::LoadLimits;
+use raft_storage::{LogReader, MemDisk, Snapshots, Storage};
 
 use crate::helpers::{SECTOR, append, command, recover, reopen, sized, small_segments, write};
 use crate::snapshot_helpers::{at, body, receive, snapshot, take};

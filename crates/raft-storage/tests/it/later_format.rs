@@ -1,6 +1,7 @@
 //! A tool meets a directory that a later release has written.
 
-use raft_storage::{MemDisk, read_log, stream_log, survey, verify};
+use raft_storage::internal::stream_log;
+use raft_storage::{MemDisk, read_log, survey, verify};
 
 use crate::helpers::raise_feature_level;
 use crate::reusing::{Reusing, SEGMENT_BYTES};

@@ -4,8 +4,9 @@ use std::sync::mpsc;
 use std::{fs, io};
 
 use raft_core::LogIndex;
+use raft_storage::internal::FileCheck;
 use raft_storage::mem_disk::MemFile;
-use raft_storage::{Disk, FileCheck, FsDisk, LogReader, MemDisk, ScrubOutcome, Scrubber, Storage, Unsynced};
+use raft_storage::{Disk, FsDisk, LogReader, MemDisk, ScrubOutcome, Scrubber, Storage, Unsynced};
 
 use crate::helpers::{SECOND_SEGMENT, append, recover, sized, small_segments, write};
 use crate::reusing::{Reusing, SEGMENT_BYTES, same};

@@ -2,7 +2,8 @@
 
 use proptest::prelude::*;
 use raft_core::{LogIndex, Write};
-use raft_storage::{MemDisk, read_log, stream_log, survey_from, verify};
+use raft_storage::internal::{stream_log, survey_from};
+use raft_storage::{MemDisk, read_log, verify};
 
 use crate::helpers::{command, reopen, write};
 

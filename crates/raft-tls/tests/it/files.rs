@@ -1,6 +1,7 @@
 //! Files as they are joined and exported: each part is used, or is reported.
 
-use raft_tls::{Certificates, Context, Files, LoadError, Purpose, Side};
+use raft_tls::internal::Side;
+use raft_tls::{Certificates, Context, Files, LoadError, Purpose};
 
 use crate::support::{HOST, assert_fails, connect, context, fixture, text};
 

@@ -2,7 +2,8 @@
 
 use std::fs;
 
-use raft_tls::{Certificates, Context, Files, Purpose, Side};
+use raft_tls::internal::Side;
+use raft_tls::{Certificates, Context, Files, Purpose};
 
 use crate::support::{HOST, assert_fails, connect, context, files, fixture, load, text};
 

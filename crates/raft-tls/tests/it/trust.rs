@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use raft_net::Encryption;
-use raft_tls::{Context, Side};
+use raft_tls::Context;
+use raft_tls::internal::Side;
 use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};

@@ -5,7 +5,7 @@ use std::io;
 
 use bytes::Bytes;
 use kv_client::{Get, KeyValue, Keys, LeaseId, Revision};
-use kv_store::SnapshotRest;
+use kv_store::protocol::SnapshotRest;
 use raftd_syntax::progress::Progress;
 
 use super::file::backup_file::{open_backup, read_backup};

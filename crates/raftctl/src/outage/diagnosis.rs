@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use kv_client::{NodeCondition, Overview};
+use kv_client::internal::{NodeCondition, Overview};
 use kv_store::api::NodeStatus;
 
 use crate::server_texts::{Meaning, says};

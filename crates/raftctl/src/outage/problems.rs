@@ -1,6 +1,6 @@
 //! The last lines of `status`: everything that keeps the cluster or one of its nodes from serving, each with the next step.
 
-use kv_client::Overview;
+use kv_client::internal::Overview;
 
 use super::diagnosis::{Member, Outage, is_rolled_back, reports};
 use super::wording::list;

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use kv_client::{ClusterStatus, NodeCondition, NodeReport, Overview, Revision};
+use kv_client::internal::{NodeCondition, Overview};
+use kv_client::{ClusterStatus, NodeReport, Revision};
 use kv_store::api::{MemberAddress, NodeStatus};
 use kv_store::protocol::Leaderless;
 

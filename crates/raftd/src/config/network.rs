@@ -126,7 +126,8 @@ mod tests {
 
     fn load(flags: &str, file: &str) -> Result<Loaded, String> {
         let line = format!("raftd --id 1 --data-dir d --listen h:1 {flags}");
-        crate::load_text(line.split_whitespace().map(Into::into), file.as_bytes()).map_err(|error| error.to_string())
+        crate::fuzzing::load_text(line.split_whitespace().map(Into::into), file.as_bytes())
+            .map_err(|error| error.to_string())
     }
 
     #[test]

@@ -272,7 +272,7 @@ pub(super) const PROTOCOLS: Syntax<Vec<&'static str>> = list("NAME,..", |text| {
 pub(super) const TLS12_CIPHERS: Syntax<Vec<&'static str>> = list("NAME,..", |text| {
     let expected = "none, or suites with ECDHE and with GCM or ChaCha20, such as TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384";
     text.split(',')
-        .map(|name| one_of(raft_tls::TLS12_CIPHERS.into_iter().chain(["none"]), name.trim(), expected))
+        .map(|name| one_of(raft_tls::internal::TLS12_CIPHERS.into_iter().chain(["none"]), name.trim(), expected))
         .collect()
 });
 

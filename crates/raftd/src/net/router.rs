@@ -14,7 +14,8 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 
 use futures_util::future::BoxFuture;
-use raft_net::{Encryption, Role, Stream, WeakSocket};
+use raft_net::internal::WeakSocket;
+use raft_net::{Encryption, Role, Stream};
 use raft_node::{Caller, Gate, Incoming, Network, Routed, Router, StartError};
 use raft_tls::{Accepted, ClientHello, Purpose};
 use tokio_util::task::AbortOnDropHandle;

@@ -8,7 +8,8 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
-use raft_net::{Socket, WeakSocket};
+use raft_net::Socket;
+use raft_net::internal::WeakSocket;
 use tokio::task::coop::consume_budget;
 use tokio::time::sleep;
 use tracing::info;

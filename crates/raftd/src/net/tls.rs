@@ -4,7 +4,8 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
-use raft_tls::{Certificates, Context, Distrusted, LoadError, Purpose, Side};
+use raft_tls::internal::Side;
+use raft_tls::{Certificates, Context, Distrusted, LoadError, Purpose};
 use tracing::{info, warn};
 
 use crate::config::{Config, HostPort, NetworkConfig};

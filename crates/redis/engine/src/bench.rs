@@ -45,7 +45,6 @@ pub struct Bench {
     /// The connections that have ended.
     pub closed: BTreeSet<ClientId>,
     /// How many of them the executor has ended, by reason.
-    #[doc(hidden)]
     pub closures: BTreeMap<Reason, u64>,
     replicas: [State; 2],
     settings: Settings,
@@ -143,7 +142,6 @@ impl Bench {
     }
 
     /// Opens a connection without a session, as those of Sentinel are. It ends with its executor.
-    #[doc(hidden)]
     pub fn connect_without_session(&mut self) -> ClientId {
         let (id, peer) = self.next_client(Arc::new(Anybody));
 
@@ -173,7 +171,6 @@ impl Bench {
     }
 
     /// Passes on bytes of a connection, and executes nothing yet.
-    #[doc(hidden)]
     pub fn give(&mut self, id: ClientId, bytes: &[u8]) {
         if let Some(Connection { session: Some((session, _)), .. }) = self.connections.get_mut(&id) {
             session.note_input(bytes);
@@ -182,7 +179,6 @@ impl Bench {
     }
 
     /// Ends a connection, as its client may.
-    #[doc(hidden)]
     pub fn disconnect(&mut self, id: ClientId) {
         if self.closed.insert(id) {
             self.executor.step(Event::Client(id, ClientEvent::Closed));
@@ -201,7 +197,6 @@ impl Bench {
     }
 
     /// Reads what was delivered to a connection so far. Of a long reply, that is a few pages.
-    #[doc(hidden)]
     pub fn read_once(&mut self, id: ClientId) -> Vec<u8> {
         let received = self.take_received(id);
         let delivered_bytes = self.connections.get(&id).map_or(0, |connection| connection.delivered_bytes);
@@ -212,7 +207,6 @@ impl Bench {
     }
 
     /// The same without a report to the executor, which asks for none after a short reply.
-    #[doc(hidden)]
     pub fn take_received(&mut self, id: ClientId) -> Vec<u8> {
         std::mem::take(&mut self.connections.entry(id).or_default().unread)
     }
@@ -236,7 +230,6 @@ impl Bench {
     }
 
     /// The same, but the connections go on at the next executor if they can, as when the leader crashes and their node does not.
-    #[doc(hidden)]
     pub fn replace_leader(&mut self) {
         self.settle();
         let settled = self.executor.settled();

@@ -57,19 +57,16 @@ pub trait User: Debug + Send + Sync {
     fn has(&self, right: Right<'_>) -> bool;
 
     /// A number that changes whenever its rights may have changed.
-    #[doc(hidden)]
     fn rights_version(&self) -> u64 {
         0
     }
 
     /// What another node needs in order to recognise its login. It may reach the log, so it must hold no secret.
-    #[doc(hidden)]
     fn login(&self) -> Option<Vec<u8>> {
         None
     }
 
     /// The user of the same connection after that login.
-    #[doc(hidden)]
     fn with_login(&self, _login: &[u8]) -> Option<Arc<dyn User>> {
         None
     }

@@ -94,7 +94,6 @@ pub struct Executor {
 
 impl Executor {
     /// Starts the executor of the epoch that `draft` belongs to.
-    #[doc(hidden)]
     #[must_use]
     pub fn start(draft: Draft, settings: Settings, clock: Box<dyn Clock>, seed: u64, setup: Setup) -> Self {
         let Setup { mode, appearance, is_read_only, patience } = setup;
@@ -135,7 +134,6 @@ impl Executor {
     }
 
     /// Executes what has arrived.
-    #[doc(hidden)]
     pub fn work(&mut self) -> Round {
         let start = self.server.clock.monotonic();
         self.server.activity.now = start;
@@ -174,7 +172,6 @@ impl Executor {
     }
 
     /// Lets the client whose turn the last round has ended in go first in the next, if `may_go_on` says so.
-    #[doc(hidden)]
     pub fn keep_turn_if(&mut self, may_go_on: impl FnOnce(ClientId) -> bool) {
         self.interrupted.take_if(|id| may_go_on(*id));
     }
@@ -294,14 +291,12 @@ impl Executor {
     }
 
     /// Whether a client waits for an [`Event::Replicas`].
-    #[doc(hidden)]
     #[must_use]
     pub fn awaits_replicas(&self) -> bool {
         self.server.waiters.has_demands()
     }
 
     /// How long a majority took to confirm the latest commit or read.
-    #[doc(hidden)]
     #[must_use]
     pub fn round_trip(&self) -> Duration {
         self.batches.proofs.round_trip()

@@ -47,7 +47,6 @@ mod error;
 mod executor;
 mod glob;
 mod held;
-#[doc(hidden)]
 pub mod inspect;
 mod limits;
 mod long_double;
@@ -63,36 +62,27 @@ mod server;
 mod sessions;
 mod sources;
 mod time_limit;
-#[doc(hidden)]
 pub mod topology;
 mod turns;
 mod types;
 
 pub use batches::Request;
 pub use bench::Bench;
-#[doc(hidden)]
 pub use clients::Dispatch;
 pub use clients::{Close, Delivery};
-#[doc(hidden)]
 pub use closures::{Cause, Closures, Reason};
 pub use environment::{Anybody, ClientId, Clock, Cluster, Peer, Right, Settings, Standing, User};
-#[doc(hidden)]
 pub use environment::{Appearance, Host, Mode, Process};
-#[doc(hidden)]
 pub use executor::{Arrival, ClientEvent, Event, Round, Setup};
 pub use executor::{Executor, Statistics};
 pub use limits::WINDOW_BYTES;
-#[doc(hidden)]
 pub use replicas::Replicas;
-#[doc(hidden)]
 pub use reports::{
     AuditRecord, Auditing, Finished, Outcome, Report, Reporting, RequestKind, SlowRequest, UnknownCommand, Usage,
     Verdict,
 };
 pub use server::Login;
-#[doc(hidden)]
 pub use sessions::{Contact, Doubt, InputBudget, Notice, Presence, Session, SessionId, Ticket};
-#[doc(hidden)]
 pub use turns::Turns;
 
 /// The README's example is compiled as a test.

@@ -132,7 +132,6 @@ impl Gateway {
     }
 
     /// The same, and tells `guard` what the client does.
-    #[doc(hidden)]
     pub async fn serve_listed_client(&self, stream: Stream, caller: Caller, guard: impl ClientGuard) {
         self.pass(Arrival::Client(stream, caller, Box::new(guard))).await;
     }
@@ -143,7 +142,6 @@ impl Gateway {
     }
 
     /// The same, and logs and counts it.
-    #[doc(hidden)]
     pub async fn refuse_counted(&self, stream: Stream, error: &'static str) {
         if let Some(address) = stream.socket().peer_address() {
             self.closed.add_one(refused(error), address);
@@ -169,14 +167,12 @@ impl Gateway {
     }
 
     /// How many connections this node has ended or refused, by reason.
-    #[doc(hidden)]
     #[must_use]
     pub fn closed_connections(&self) -> BTreeMap<&'static str, u64> {
         self.closed.totals()
     }
 
     /// The first part of [`Self::stop`], after which the node may stop too. Clients may still be reading long replies.
-    #[doc(hidden)]
     pub async fn release_node(&self) {
         self.stopping.cancel();
         self.released.cancelled().await;

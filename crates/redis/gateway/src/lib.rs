@@ -34,7 +34,6 @@ mod window;
 
 pub use gateway::Gateway;
 pub use node::{Caller, Node, Route, View};
-#[doc(hidden)]
 pub use node::{ClientGuard, Condition};
 pub use relay::RELAY_MAGIC;
 

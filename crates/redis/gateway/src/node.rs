@@ -40,13 +40,11 @@ pub trait Node: Send + 'static {
     fn dial(&self, id: u64, address: &str) -> impl Future<Output = io::Result<Stream>>;
 
     /// The range of its election timeouts, from which the gateway's own limits follow.
-    #[doc(hidden)]
     fn election_timeout(&self) -> RangeInclusive<Duration> {
         Duration::from_millis(150)..=Duration::from_millis(300)
     }
 
     /// The current quota of the data, if it replaces that of the settings. It is read before each round of commands.
-    #[doc(hidden)]
     fn quota_bytes(&self) -> Option<u64> {
         None
     }
@@ -58,82 +56,68 @@ pub trait Node: Send + 'static {
     fn log_in(&self, caller: Caller, login: Login) -> impl Future<Output = Result<Arc<dyn User>, Bytes>>;
 
     /// What else the executor must know. The view is marked as changed whenever this changes.
-    #[doc(hidden)]
     fn condition(&self) -> Condition {
         Condition::default()
     }
 
     /// What its executors say about themselves.
-    #[doc(hidden)]
     fn appearance(&self) -> Appearance {
         Appearance::default()
     }
 
     /// Which commands its executors serve.
-    #[doc(hidden)]
     fn mode(&self) -> Mode {
         Mode::default()
     }
 
     /// All addresses of all nodes. The view is marked as changed whenever this changes.
-    #[doc(hidden)]
     fn topology(&self) -> Option<Topology> {
         None
     }
 
     /// What the members have on disk, if this node leads. The view is marked as changed whenever this changes.
-    #[doc(hidden)]
     fn replicas(&self) -> Replicas {
         Replicas::default()
     }
 
     /// Says whether a client waits for [`Self::replicas`] to change. Otherwise that may lag.
-    #[doc(hidden)]
     fn follow_replicas_closely(&self, _is_wanted: bool) {}
 
     /// The time since 1970 for the deadlines of keys, if the system's clock has just shown `wall`.
-    #[doc(hidden)]
     fn correct_time(&self, wall: Duration) -> Duration {
         wall
     }
 
     /// Does what a new leader must do before its first client; `None` if that fails.
-    #[doc(hidden)]
     fn prepare_to_serve(&self) -> impl Future<Output = Option<()>> {
         std::future::ready(Some(()))
     }
 
     /// Reads the state linearizably, and returns a copy of its map; `None` if that fails.
-    #[doc(hidden)]
     fn read_only_draft(&self) -> impl Future<Output = Option<Draft>> {
         std::future::ready(None)
     }
 
     /// Delays planned transfers of the leadership until the result is dropped.
-    #[doc(hidden)]
     fn hold_leadership(&self) -> impl Future<Output = Option<Box<dyn Send>>> {
         std::future::ready(None)
     }
 
     /// What [`Self::report`] is to receive. It is read before each round of commands, and every 50 ms while writes wait.
-    #[doc(hidden)]
     fn reporting(&self) -> Reporting {
         Reporting::default()
     }
 
     /// Receives the requests that have ended in one round, before their replies are sent. Only the leader executes requests,
     /// so it gets those of all nodes' clients.
-    #[doc(hidden)]
     fn report(&self, _report: Report) {}
 
     /// How many Redis clients this node accepts. It is read for `INFO` and `CONFIG`.
-    #[doc(hidden)]
     fn max_clients(&self) -> Option<usize> {
         None
     }
 
     /// The figures of this process. They are read for `INFO`.
-    #[doc(hidden)]
     fn process(&self) -> Option<Process> {
         None
     }

@@ -6,7 +6,8 @@ use std::rc::{Rc, Weak};
 use std::time::Duration;
 
 use bytes::BytesMut;
-use raft_net::{Socket, WeakSocket};
+use raft_net::Socket;
+use raft_net::internal::WeakSocket;
 use redis_engine::topology::Entrance;
 use redis_engine::{ClientId, Delivery, Dispatch, Ticket, Usage};
 use redis_state::Progress;

@@ -149,13 +149,11 @@ fn put_integer(kind: u8, number: i64, out: &mut Vec<u8>) {
 }
 
 /// Appends the line with which a string or an aggregate of this kind begins.
-#[doc(hidden)]
 pub fn put_length(kind: u8, length: usize, out: &mut Vec<u8>) {
     put_integer(kind, length as i64, out);
 }
 
 /// Appends a string.
-#[doc(hidden)]
 pub fn put_bulk(bytes: &[u8], out: &mut Vec<u8>) {
     put_length(b'$', bytes.len(), out);
     out.extend_from_slice(bytes);

@@ -29,7 +29,6 @@ pub trait Host {
     fn is_exhausted(&mut self) -> bool;
 
     /// The time since any fixed moment, for `os.clock`.
-    #[doc(hidden)]
     fn clock(&mut self) -> Duration {
         Duration::ZERO
     }

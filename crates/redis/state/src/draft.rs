@@ -100,7 +100,6 @@ impl Draft {
     }
 
     /// Marks the map as one with the second version of the layouts.
-    #[doc(hidden)]
     pub fn use_second_layouts(&mut self) {
         if self.tree.get(SECOND_LAYOUTS_KEY).is_none() {
             self.put(SECOND_LAYOUTS_KEY, &[]);
@@ -108,7 +107,6 @@ impl Draft {
     }
 
     /// Adds a [label](crate::names). Call it only together with a change, or else a read would cause an entry.
-    #[doc(hidden)]
     pub fn label(&mut self, action: Action, database: u8, name: &[u8]) {
         let start = [LABELS, action as u8, database];
         let name = shortened(name);
@@ -187,7 +185,6 @@ impl Draft {
     }
 
     /// How many pairs were deleted since `mark`.
-    #[doc(hidden)]
     #[must_use]
     pub const fn deleted_since(&self, mark: Mark) -> u64 {
         self.deleted_pairs - mark.deleted_pairs
@@ -197,7 +194,6 @@ impl Draft {
     /// and an undo can tell them from those of other clients.
     ///
     /// `mark` must lie between two requests, and nothing before the present moment can be undone afterwards.
-    #[doc(hidden)]
     pub fn sign(&mut self, mark: Mark, signature: &Signature<'_>) {
         let start = mark.size_bytes;
         let mut labels = Vec::new();
@@ -237,20 +233,17 @@ impl Draft {
     }
 
     /// The notes of earlier epochs, and of the sealed batches.
-    #[doc(hidden)]
     #[must_use]
     pub const fn notes(&self) -> &Notes {
         &self.notes
     }
 
     /// Declares that each batch will get a note.
-    #[doc(hidden)]
     pub const fn leave_notes(&mut self) {
         self.leaves_notes = true;
     }
 
     /// Announces a note, if batches get one. That makes an entry even if nothing else changes.
-    #[doc(hidden)]
     pub fn promise_note(&mut self) {
         if self.leaves_notes {
             Change::Delete { key: &PROMISE, count: 0 }.encode(&mut self.changes);
@@ -258,7 +251,6 @@ impl Draft {
     }
 
     /// Like [`Self::seal`], with a note if batches get one.
-    #[doc(hidden)]
     pub fn seal_with(&mut self, note: &Note) -> Vec<Bytes> {
         if !self.leaves_notes {
             return self.seal();

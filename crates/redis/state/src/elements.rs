@@ -14,6 +14,7 @@ pub fn scored_member(element: &Bytes) -> Option<(Bytes, f64)> {
 
 /// One pair of a stream. They are stored in this order, with the consumers and the pending entries group by group. IDs are text.
 #[derive(Debug)]
+#[expect(missing_docs, reason = "the names are those of `XINFO STREAM FULL`")]
 pub enum StreamPart {
     Counters { last_id: Bytes, entries_added: i64, max_deleted_id: Bytes },
     Entry { id: Bytes, fields: Vec<Bytes> },

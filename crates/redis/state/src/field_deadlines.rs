@@ -22,8 +22,10 @@ pub enum Index {
 }
 
 impl Index {
+    /// All indices, in the order of their keys.
     pub const ALL: [Self; 3] = [Self::ByField, Self::ByDeadline, Self::Schedule];
 
+    /// The first byte of its keys in this database.
     pub const fn of(self, database: u8) -> u8 {
         FIRST_INDEX + database * 4 + self as u8
     }
@@ -49,7 +51,9 @@ pub fn split_deadline(bytes: &[u8]) -> Option<(i64, &[u8])> {
 /// Where the deadlines of one hash are.
 #[derive(Clone, Copy, Debug)]
 pub struct FieldDeadlines {
+    /// The database of the hash.
     pub database: u8,
+    /// The number of the hash.
     pub number: Number,
 }
 
@@ -60,14 +64,17 @@ impl FieldDeadlines {
         key
     }
 
+    /// The key of `field` in [`Index::ByField`].
     pub fn key_by_field(self, field: &[u8]) -> Vec<u8> {
         [&self.prefix(Index::ByField), field].concat()
     }
 
+    /// Its key in [`Index::ByDeadline`].
     pub fn key_by_deadline(self, deadline_ms: i64, field: &[u8]) -> Vec<u8> {
         [&self.prefix(Index::ByDeadline)[..], &deadline_ms.to_be_bytes(), field].concat()
     }
 
+    /// The key of the hash in [`Index::Schedule`].
     pub fn key_in_schedule(self, earliest_ms: i64) -> Vec<u8> {
         let mut key = vec![Index::Schedule.of(self.database)];
         key.extend(earliest_ms.to_be_bytes());
@@ -75,6 +82,7 @@ impl FieldDeadlines {
         key
     }
 
+    /// The deadline of `field`, if it has one.
     pub fn of_field(self, tree: &Tree, field: &[u8]) -> Option<i64> {
         split_deadline(tree.get(&self.key_by_field(field))?).map(|(deadline_ms, _)| deadline_ms)
     }
@@ -86,6 +94,7 @@ impl FieldDeadlines {
         pairs.map_while(move |(key, _)| split_deadline(key.strip_prefix(&*prefix)?))
     }
 
+    /// The earliest deadline of any field.
     pub fn earliest_ms(self, tree: &Tree) -> Option<i64> {
         self.in_order(tree).next().map(|(deadline_ms, _)| deadline_ms)
     }

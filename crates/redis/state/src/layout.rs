@@ -32,6 +32,7 @@ pub enum Region {
 }
 
 impl Region {
+    /// The first byte of its keys in this database.
     pub const fn of(self, database: u8) -> u8 {
         FIRST_REGION + database * 4 + self as u8
     }
@@ -43,6 +44,7 @@ impl Region {
         Some((*ALL.get(usize::from(offset % 4))?, offset / 4))
     }
 
+    /// That byte, followed by `rest`.
     pub fn key(self, database: u8, rest: &[u8]) -> Vec<u8> {
         // Each command builds one, and `concat` is slower.
         let mut key = Vec::with_capacity(1 + rest.len());
@@ -57,6 +59,7 @@ pub fn full_name(database: u8, name: &[u8]) -> Vec<u8> {
     [format!("redis/{database}/").as_bytes(), name].concat()
 }
 
+/// A key of [`Region::Deadlines`].
 pub fn deadline_key(database: u8, deadline_ms: i64, name: &[u8]) -> Vec<u8> {
     [&[Region::Deadlines.of(database)][..], &deadline_ms.to_be_bytes(), name].concat()
 }
@@ -69,6 +72,7 @@ pub fn split_deadline_key(key: &[u8]) -> Option<(i64, &[u8])> {
 
 /// The type of a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[expect(missing_docs, reason = "these are the types of Redis")]
 pub enum Kind {
     String = 0,
     List = 1,
@@ -79,6 +83,7 @@ pub enum Kind {
 }
 
 impl Kind {
+    /// All types, in the order of their stored numbers.
     pub const ALL: [Self; 6] = [Self::String, Self::List, Self::Hash, Self::Set, Self::SortedSet, Self::Stream];
 
     /// As `TYPE` reports it.
@@ -136,6 +141,7 @@ impl Number {
 /// What is stored under the name of a key, without a string's bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Head {
+    /// The type of the key.
     pub kind: Kind,
     /// The last millisecond in which the key exists, since 1970.
     pub deadline_ms: Option<i64>,
@@ -177,6 +183,7 @@ impl Head {
         Some((Self { kind, deadline_ms, number }, content))
     }
 
+    /// Whether the deadline is before `now_ms`.
     pub fn has_expired(&self, now_ms: i64) -> bool {
         self.deadline_ms.is_some_and(|deadline_ms| deadline_ms < now_ms)
     }

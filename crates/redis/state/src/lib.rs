@@ -26,25 +26,19 @@
 
 mod change;
 mod draft;
-#[doc(hidden)]
 pub mod elements;
 mod encoding;
 mod entry;
-#[doc(hidden)]
 pub mod field_deadlines;
-#[doc(hidden)]
 pub mod layout;
 mod level;
-#[doc(hidden)]
 pub mod names;
-#[doc(hidden)]
 pub mod notes;
 mod snapshot;
 mod state;
 #[cfg(test)]
 mod tests;
 mod tree;
-#[doc(hidden)]
 pub mod usage;
 
 pub use change::Change;
@@ -53,7 +47,6 @@ pub use entry::{Entry, Part, Progress};
 pub use level::{FEATURE_LEVEL, WRITER_LEVEL};
 pub use snapshot::{Restoring, Snapshot, SnapshotError};
 pub use state::State;
-#[doc(hidden)]
 pub use tree::{Excerpt, Order};
 pub use tree::{Pairs, Tree};
 

@@ -35,7 +35,14 @@ impl Action {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Subject<'a> {
     /// A key, with at most [`MAX_NAME_BYTES`] of its name.
-    Key { action: Action, database: u8, name: &'a [u8] },
+    Key {
+        /// What happens to it.
+        action: Action,
+        /// Its database.
+        database: u8,
+        /// The beginning of its name.
+        name: &'a [u8],
+    },
     /// The loaded scripts.
     Scripts,
     /// A setting.
@@ -83,8 +90,11 @@ impl<'a> Subject<'a> {
 /// Who has made a large deletion. It is a label, and the first change of the batch that begins with that request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Signature<'a> {
+    /// The command.
     pub command: Cow<'a, str>,
+    /// The address of its client.
     pub address: Cow<'a, str>,
+    /// The user of its client.
     pub user: Cow<'a, str>,
 }
 

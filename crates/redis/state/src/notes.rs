@@ -37,6 +37,7 @@ pub enum Messages {
 /// The note of one batch.
 #[derive(Debug, Default)]
 pub struct Note {
+    /// The messages for subscribers.
     pub messages: Messages,
     /// How many subscribers the next writer should wait for.
     pub awaited_subscribers: u64,

@@ -121,7 +121,6 @@ impl Restoring {
     }
 
     /// The same, and `visit` sees each pair. They can be trusted only once [`Self::finish`] has succeeded.
-    #[doc(hidden)]
     pub fn push_visiting(&mut self, block: &[u8], visit: &mut impl FnMut(&[u8], &[u8])) -> Result<(), SnapshotError> {
         let (is_valid, problem) = match (&mut self.expected, block) {
             (None, [FIRST_VERSION..=VERSION, head @ ..]) => (self.take_head(head).is_some(), "its head cannot be read"),
@@ -168,7 +167,6 @@ impl Restoring {
     }
 
     /// The blocks so far in short, even if their pairs are not stored; `None` if there were none.
-    #[doc(hidden)]
     #[must_use]
     pub fn summary(&self) -> Option<Summary> {
         let stored = self.state.summary()?;

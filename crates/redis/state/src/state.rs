@@ -106,7 +106,6 @@ impl State {
     }
 
     /// The hash that the map had at `progress`; `None` unless that is the present one or a recent one.
-    #[doc(hidden)]
     #[must_use]
     pub fn tree_hash_at(&self, progress: Progress) -> Option<u128> {
         if progress == self.progress {
@@ -125,7 +124,6 @@ impl State {
     }
 
     /// Returns a copy for a reader that could begin no epoch. It is current for as long as the progress stays the same.
-    #[doc(hidden)]
     #[must_use]
     pub fn read_only_draft(&self) -> Draft {
         Draft::new(self.tree.clone(), self.progress, Weak::new(), Notes::default())

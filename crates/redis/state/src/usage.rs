@@ -29,6 +29,7 @@ pub struct KeyCounts {
 /// A whole state in short.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Summary {
+    /// How far the walk has come.
     pub progress: Progress,
     /// The keys of all databases.
     pub keys: u64,
@@ -60,12 +61,12 @@ pub struct Cursor {
 pub struct Page {
     /// The [full name](full_name) of each key, and its size as the quota counts it.
     pub keys: Vec<(Vec<u8>, u64)>,
+    /// Where the next page begins; `None` after the last.
     pub next: Option<Cursor>,
     /// What it has cost, in units of one short string.
     pub effort: usize,
 }
 
-#[doc(hidden)]
 impl State {
     /// The state in short; `None` before the first epoch.
     #[must_use]
@@ -79,7 +80,6 @@ impl State {
     }
 }
 
-#[doc(hidden)]
 impl Tree {
     /// Counts the keys of one of the [`DATABASES`], with four searches.
     #[must_use]

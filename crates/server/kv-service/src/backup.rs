@@ -42,7 +42,7 @@ pub(crate) fn skip_preface(
     else {
         return Some(request);
     };
-    let left_bytes = preface_bytes.get_or_insert_with(|| kv_store::preface_bytes(data));
+    let left_bytes = preface_bytes.get_or_insert_with(|| kv_store::protocol::preface_bytes(data));
     let skipped_bytes = data.len().min(usize::try_from(*left_bytes).unwrap_or(usize::MAX));
     data.advance(skipped_bytes);
     *left_bytes -= skipped_bytes as u64;

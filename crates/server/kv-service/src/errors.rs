@@ -47,9 +47,7 @@ pub fn request_error(failure: Failure) -> RequestError {
     RequestError { kind, message, maybe_applied: failure.maybe_applied() }
 }
 
-/// The cause of a failure, if the node knows more than the failure says. For `raftd-admin`; not covered by the compatibility
-/// promise.
-#[doc(hidden)]
+/// The cause of a failure, if the node knows more than the failure says. For `raftd-admin`.
 pub fn cause<M: StateMachine, W>(failure: Failure, node: &Access<'_, M, W>) -> Option<String> {
     let flaw = node.snapshot_failure().filter(|_| failure == Failure::CopyLost).map(str::to_owned);
     let trouble = node.trouble().filter(|_| matches!(failure, Failure::NoLeader | Failure::Timeout));

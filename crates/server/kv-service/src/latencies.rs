@@ -11,11 +11,15 @@ use raft_node::metrics::Histogram;
 /// The kind of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CallKind {
+    /// A request that goes into the log.
     Write,
+    /// A linearizable read.
     Read,
+    /// A read that the leader answers under its lease.
     LeaseRead,
     /// A local read, or a read of a past revision.
     LocalRead,
+    /// A piece of a backup.
     Backup,
     /// A login, or a request about users and roles.
     Auth,
@@ -58,6 +62,7 @@ impl CallKind {
         }
     }
 
+    /// Its label in the metrics.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Write => "write",
@@ -74,6 +79,7 @@ impl CallKind {
 /// How a request ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outcome {
+    /// It succeeded.
     Ok,
     /// The request itself is at fault: too large, an unknown lease, a compacted revision.
     Rejected,
@@ -81,12 +87,16 @@ pub enum Outcome {
     Denied,
     /// There is no leader, it has changed, or this node is stopping.
     Unavailable,
+    /// Its deadline passed.
     Timeout,
+    /// The cluster refused it to keep up with other requests.
     Overloaded,
+    /// A disk or the quota is full.
     NoSpace,
 }
 
 impl Outcome {
+    /// All outcomes, in the order of their numbers.
     pub const ALL: [Self; 7] =
         [Self::Ok, Self::Rejected, Self::Denied, Self::Unavailable, Self::Timeout, Self::Overloaded, Self::NoSpace];
 
@@ -105,6 +115,7 @@ impl Outcome {
         }
     }
 
+    /// Its label in the metrics.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Ok => "ok",
@@ -134,17 +145,20 @@ impl Latencies {
         self.of(receipt.operation, outcome).record(now.since(receipt.at));
     }
 
+    /// The histogram of these requests.
     pub fn of(&mut self, operation: CallKind, outcome: Outcome) -> &mut Histogram {
         let histogram = self.0.get_mut(operation as usize).and_then(|row| row.get_mut(outcome as usize));
         histogram.expect("`ALL` lists every variant")
     }
 
+    /// Adds the requests of `other`.
     pub fn merge(&mut self, other: &Self) {
         for (operation, outcome, histogram) in other.iter() {
             self.of(operation, outcome).merge(histogram);
         }
     }
 
+    /// Returns all histograms.
     pub fn iter(&self) -> impl Iterator<Item = (CallKind, Outcome, &Histogram)> {
         CallKind::ALL.into_iter().zip(self.0.iter()).flat_map(|(operation, row)| {
             Outcome::ALL.into_iter().zip(row).map(move |(outcome, histogram)| (operation, outcome, histogram))

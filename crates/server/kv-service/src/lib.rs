@@ -37,19 +37,15 @@
 //! | `shared_quota` | how much of a shared quota the data of Redis clients leaves to the store |
 //! | `latencies`, `clients`, `slow_log`, `waits` | what is measured: of all requests, of each connection, and of a slow request |
 //! | `request`, `context`, `response`, `errors` | what all of them work with: a request in progress, the node, and the answers |
-//!
-//! Items that this documentation does not show are public only for `raftd` and the simulator, and may change in any release.
 
 mod audit;
 mod backup;
 mod catch_up;
 mod clients;
 pub mod clocks;
-#[doc(hidden)]
 pub mod cluster;
 mod context;
 mod errors;
-#[doc(hidden)]
 pub mod latencies;
 mod lease_reads;
 mod level;
@@ -81,31 +77,20 @@ mod watch;
 mod watch_requests;
 mod wording;
 
-#[doc(hidden)]
 pub use audit::{AuditLine, AuditLog};
-#[doc(hidden)]
 pub use clients::ForeignClients;
-#[doc(hidden)]
 pub use log_copy::Archivers;
-#[doc(hidden)]
 pub use machine::MachineCheck;
 pub use machine::{KvMachine, Reply};
-#[doc(hidden)]
 pub use observer::{Observed, Observer};
-#[doc(hidden)]
 pub use passwords::{DerivedKey, HashMemory, PasswordJob, hash_password, is_no_password, no_password};
-#[doc(hidden)]
 pub use redis_lease::RedisLease;
 pub use request::{ClientRequest, Waiting};
-#[doc(hidden)]
 pub use sender_network::network_of;
 pub use service::ClientService;
 pub use settings::{DEFAULT_HISTORY_AGE, ServiceLimits, ServiceSettings};
-#[doc(hidden)]
 pub use slow_log::{SlowLine, SlowPace};
-#[doc(hidden)]
 pub use users::REDIS_USER;
-#[doc(hidden)]
 pub use users::TokenLife;
 
 /// The README's example is compiled as a test.

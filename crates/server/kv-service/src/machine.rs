@@ -40,14 +40,12 @@ impl KvMachine {
     }
 
     /// Creates a machine with this store, and without data of Redis clients.
-    #[doc(hidden)]
     #[must_use]
     pub fn of(store: KvStore) -> Self {
         Self { store, redis: State::default(), was_redis: false, levels: FeatureLevels::up_to(FEATURE_LEVEL) }
     }
 
     /// Replaces the data of Redis clients.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_redis(self, redis: State) -> Self {
         Self { redis, ..self }
@@ -84,20 +82,17 @@ impl KvMachine {
     }
 
     /// Returns the data of Redis clients.
-    #[doc(hidden)]
     #[must_use]
     pub const fn redis(&self) -> &State {
         &self.redis
     }
 
     /// Counts the keys of each Redis database.
-    #[doc(hidden)]
     pub fn redis_key_counts(&self) -> impl Iterator<Item = KeyCounts> {
         (0..DATABASES).map(|database| self.redis.tree().key_counts(database))
     }
 
     /// See [`KvStore::begin_new_history_at`].
-    #[doc(hidden)]
     pub fn begin_new_history_at(&mut self, clock: u64) {
         self.store.begin_new_history_at(clock);
     }

@@ -132,19 +132,16 @@ impl ClientService {
     }
 
     /// Publishes the read lease from the next iteration on, and returns where.
-    #[doc(hidden)]
     pub fn share_redis_lease(&mut self) -> Arc<RedisLease> {
         Arc::clone(self.redis_lease.get_or_insert_default())
     }
 
     /// Returns the passwords that the driver must hash, off the event loop. For `raftd` and the simulator.
-    #[doc(hidden)]
     pub fn password_jobs(&mut self) -> Receiver<PasswordJob> {
         self.users.password_jobs()
     }
 
     /// Takes the result of a password job. A [`Service::turn`] must follow.
-    #[doc(hidden)]
     pub fn handle_derived(&mut self, derived: Result<DerivedKey, String>) {
         self.users.derived = Some(derived);
     }

@@ -101,19 +101,17 @@ impl HostPort {
         self.ip().is_some_and(|ip| ip.is_unspecified())
     }
 
-    #[doc(hidden)]
+    /// Whether the host is an IPv6 address.
     pub const fn is_ipv6(&self) -> bool {
         matches!(self.host, Host::V6(..))
     }
 
     /// The same port on every IPv6 address.
-    #[doc(hidden)]
     pub const fn on_all_ipv6(&self) -> Self {
         Self { host: Host::V6(Ipv6Addr::UNSPECIFIED, None), port: self.port }
     }
 
     /// The same port on the loopback address of the same family.
-    #[doc(hidden)]
     pub fn on_loopback(&self) -> Self {
         let host = match self.host {
             Host::V6(..) => Host::V6(Ipv6Addr::LOCALHOST, None),
@@ -123,14 +121,12 @@ impl HostPort {
     }
 
     /// Whether only this machine reaches the address.
-    #[doc(hidden)]
     pub fn is_loopback(&self) -> bool {
         matches!(&self.host, Host::Name(name) if name.eq_ignore_ascii_case("localhost"))
             || self.ip().is_some_and(|ip| ip.to_canonical().is_loopback())
     }
 
     /// Returns the host as a certificate names it: without brackets and zone.
-    #[doc(hidden)]
     pub fn host(&self) -> String {
         match &self.host {
             Host::Name(name) => name.clone(),
@@ -151,7 +147,6 @@ impl HostPort {
     ///
     /// # Errors
     /// [`AddressError::PortZero`].
-    #[doc(hidden)]
     pub fn dialable(self) -> Result<Self, AddressError> {
         if self.port == 0 { Err(AddressError::PortZero) } else { Ok(self) }
     }

@@ -11,12 +11,10 @@
 mod address;
 pub mod file_kinds;
 #[cfg(feature = "settings")]
-#[doc(hidden)]
 pub mod lists;
 pub mod path;
 #[cfg(feature = "settings")]
 mod problem;
-#[doc(hidden)]
 pub mod progress;
 pub mod undo_file;
 pub mod units;

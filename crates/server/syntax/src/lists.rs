@@ -17,14 +17,17 @@ pub fn parse_list<T>(text: &str, parse_item: fn(&str) -> Result<T, Problem>) -> 
     text.split(',').map(str::trim).map(item).collect()
 }
 
+/// Joins the items with commas.
 pub fn print_list(items: &[impl ToString]) -> String {
     items.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")
 }
 
+/// Prints nodes as `ID=HOST:PORT`, with commas.
 pub fn print_nodes(nodes: &BTreeMap<NodeId, HostPort>) -> String {
     nodes.iter().map(|(id, address)| format!("{}={address}", id.as_u64())).collect::<Vec<_>>().join(",")
 }
 
+/// Parses a node ID, which cannot be 0.
 pub fn parse_id(text: &str) -> Result<NodeId, Problem> {
     NodeId::new(parse_number(text)?).ok_or(Problem::IdZero)
 }

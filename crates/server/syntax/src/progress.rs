@@ -20,11 +20,13 @@ pub struct Progress {
 }
 
 impl Progress {
+    /// Starts a line that shows nothing yet.
     #[must_use]
     pub fn begin() -> Self {
         Self::with_log_prefix("")
     }
 
+    /// The same. Where standard error is no terminal, each report begins with `log_prefix`.
     #[must_use]
     pub fn with_log_prefix(log_prefix: &'static str) -> Self {
         Self { log_prefix, is_terminal: io::stderr().is_terminal(), updated: Instant::now(), is_shown: false }
@@ -37,6 +39,7 @@ impl Progress {
         }
     }
 
+    /// Whether standard error is a terminal.
     #[must_use]
     pub const fn is_terminal(&self) -> bool {
         self.is_terminal
@@ -60,6 +63,7 @@ impl Progress {
         }
     }
 
+    /// Shows a text at once.
     pub fn show(&mut self, text: &str) {
         self.is_shown = !text.is_empty();
         if self.is_terminal {

@@ -178,7 +178,6 @@ fn split_number(text: &str) -> Result<(u64, &str), UnitError> {
 }
 
 /// Escapes and truncates text from outside, so that it fits one line of an error.
-#[doc(hidden)]
 #[must_use]
 pub fn shorten(text: &str) -> String {
     const MAX_CHARS: usize = 80;

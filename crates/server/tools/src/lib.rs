@@ -8,15 +8,10 @@
 //! | `archive` | `raftd archive`, which copies the log of a cluster and replays it to any moment |
 //! | `error`, `marker` | why a tool fails, and the file that keeps etcd out of a data directory; the server uses both too |
 
-#[doc(hidden)]
 pub mod archive;
-#[doc(hidden)]
 pub mod error;
-#[doc(hidden)]
 pub mod init;
-#[doc(hidden)]
 pub mod marker;
-#[doc(hidden)]
 pub mod offline;
 pub mod other_machine;
 mod shell;

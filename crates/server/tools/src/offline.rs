@@ -19,7 +19,8 @@ use kv_store::FEATURE_LEVEL;
 use raft_core::{Entry, LogIndex, Payload};
 use raft_node::StateMachine;
 use raft_replica::disk::snapshot_worker::SnapshotWorker;
-use raft_storage::{Contents, FsDisk, LogStream, stream_log};
+use raft_storage::internal::{LogStream, stream_log};
+use raft_storage::{Contents, FsDisk};
 
 use self::flags::{AllRecoverFlags, AllRestoreFlags, Tool};
 pub(crate) use self::log::SubjectField;

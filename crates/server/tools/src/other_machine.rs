@@ -7,7 +7,8 @@ use kv_service::KvMachine;
 use kv_store::protocol::LogEntry;
 use raft_core::{Entry, LogIndex, Payload};
 use raft_node::StateMachine;
-use raft_storage::{FsDisk, Snapshots, stream_log};
+use raft_storage::internal::stream_log;
+use raft_storage::{FsDisk, Snapshots};
 
 use crate::error::ToolError;
 use crate::marker;
@@ -45,7 +46,7 @@ fn by_log(disk: &FsDisk) -> Option<bool> {
 }
 
 fn by_snapshot(disk: &FsDisk) -> Option<bool> {
-    let (found, _) = raft_storage::survey_from(disk.clone(), LogIndex(u64::MAX)).ok()?;
+    let (found, _) = raft_storage::internal::survey_from(disk.clone(), LogIndex(u64::MAX)).ok()?;
     let mut reader = Snapshots::new(disk.clone(), found.identity).open_data(*found.snapshots.last()?).ok()?;
 
     reader.with_chunks(|chunks| KvMachine::check(chunks).is_err()).ok()

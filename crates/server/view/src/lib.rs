@@ -17,7 +17,6 @@ mod request;
 pub use event::{Event, FORMAT, Fault, Gap, Header, Kind, Role, State, from_lines, to_lines};
 pub use log::{Command, Members, Position, Run};
 pub use message::{Body, Message};
-#[doc(hidden)]
 pub use page::{STYLE, live_page_with_link, playground_page};
 pub use page::{content_security_policy, live_page, recording_page};
 pub use request::{Cursor, Detail, Request};

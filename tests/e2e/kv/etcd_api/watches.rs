@@ -188,7 +188,7 @@ async fn a_node_that_has_a_revision_from_a_snapshot_delivers_its_events_in_the_o
     assert_eq!(written.unwrap().0, 200);
     // A backup takes a snapshot, and must be one that earlier releases can verify.
     let backup = ctl.run(&["backup", "-"]).stdout;
-    assert!(!backup.is_empty() && kv_store::preface_bytes(&backup) == 0);
+    assert!(!backup.is_empty() && kv_store::protocol::preface_bytes(&backup) == 0);
     cluster.node(1).terminate();
     cluster.node(1).start();
     cluster.leader();

@@ -100,7 +100,7 @@ impl TableModel {
         if store.feature_level() >= ANY_SIZE_LEVEL {
             self.orders.insert(after, written);
         }
-        if store.feature_level() < kv_store::EVENT_ORDER_LEVEL {
+        if store.feature_level() < kv_store::protocol::EVENT_ORDER_LEVEL {
             self.last_unreplicated_order = after;
         }
         Ok(())

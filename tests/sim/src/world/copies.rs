@@ -44,7 +44,7 @@ impl Double {
                 mark.put_on(&mut self.disk).expect("a copy has no faults");
             }
             if matches!(work.next, Next::Fail(NodeError::DiskOutdated)) {
-                raft_storage::discard_identity(&mut self.disk).expect("a copy has no faults");
+                raft_storage::internal::discard_identity(&mut self.disk).expect("a copy has no faults");
             }
 
             if !matches!(work.next, Next::Drain) {

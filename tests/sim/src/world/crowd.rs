@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use kv_client::simulation::{Action, Call, CallRequest, ClientState, ConnectionError};
+use kv_client::internal::{Action, Call, CallRequest, ClientState, ConnectionError};
 use kv_client::{ClientConfig, Error};
 use kv_store::Command;
 use kv_store::api::{Request, RequestBody, Response};

@@ -4,7 +4,8 @@
 
 use raft_replica::guards::Circumstance;
 use raft_replica::replica::Completion;
-use raft_storage::{Disk, FileCheck};
+use raft_storage::Disk;
+use raft_storage::internal::FileCheck;
 
 use super::{Event, World};
 use crate::coverage::Count;

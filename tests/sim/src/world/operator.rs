@@ -204,7 +204,7 @@ impl World {
         }
         if process.is_outdated {
             let machine = self.node_mut(node);
-            raft_storage::discard_identity(&mut machine.disk).expect("the disk has no other fault");
+            raft_storage::internal::discard_identity(&mut machine.disk).expect("the disk has no other fault");
             machine.disk_state = DiskState::Rotten;
         }
 

@@ -19,7 +19,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use etcd_api::{RangeResponse, Status};
-use kv_client::relay::Pages;
+use kv_client::internal::Pages;
 use kv_client::{Error, Keys};
 use kv_store::protocol::{Direction, LISTED_BYTES, ListedItem, Wanted};
 

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use etcd_api::RangeResponse;
 use kv_client::Keys;
-use kv_client::relay::Pages;
+use kv_client::internal::Pages;
 use kv_store::protocol::{LISTED_BYTES, ListedItem, Wanted};
 
 use super::Failure;

@@ -5,7 +5,7 @@ use etcd_api::{
     RangeRequest, RangeResponse, RangeStreamResponse, RequestOp, ResponseHeader, ResponseOp, Status, TxnRequest,
     TxnResponse, sort_order, sort_target,
 };
-use kv_client::relay::Ran;
+use kv_client::internal::Ran;
 use kv_client::{Client, Consistency, ErrorKind, Op, OpResult, Put, PutLease, Revision};
 use kv_store::protocol::Wanted;
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use etcd_api::{Code, Empty, SnapshotResponse, Status};
 use kv_client::Consistency;
-use raft_net::Workers;
+use raft_net::internal::Workers;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 

@@ -12,7 +12,7 @@ mod large;
 use std::collections::{BTreeMap, VecDeque};
 
 use etcd_api::{Code, ResponseHeader, Status, WatchCreateRequest, WatchRequest, WatchResponse};
-use kv_client::relay::Relayed;
+use kv_client::internal::Relayed;
 use kv_client::{Error, ErrorKind, KeyChange, KeysWatchRequest, Revision, StreamMessage, WatchId, WatchStream};
 
 use self::large::LargeResponse;

@@ -7,7 +7,8 @@ use etcd_api::UserAddOptions;
 use etcd_api::snapshot::{Contents, Lease, Role, SnapshotWriter, User};
 use kv_store::auth::{Auth, Directory, ROOT, RoleInfo, UserInfo};
 use kv_store::protocol::ImportedLease;
-use kv_store::{LeaseId, Limits, SnapshotReader, SnapshotRest};
+use kv_store::protocol::{SnapshotReader, SnapshotRest};
+use kv_store::{LeaseId, Limits};
 
 use super::password;
 use crate::translate::{auth, key_value, lease_number, number};

@@ -1,8 +1,9 @@
 #![allow(clippy::unwrap_used)]
 
 use kv_store::auth::{Change, PasswordHash, Permission};
+use kv_store::protocol::SnapshotReader;
 use kv_store::protocol::{Import, ImportedLease, ImportedValue};
-use kv_store::{Keys, KvStore, Revision, SnapshotReader};
+use kv_store::{Keys, KvStore, Revision};
 
 use super::*;
 use crate::translate::lease_id;

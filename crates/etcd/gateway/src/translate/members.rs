@@ -26,7 +26,7 @@ pub(crate) fn address_of(url: &str) -> Option<String> {
     let rest = ["http://", "https://"].iter().find_map(|scheme| url.trim().strip_prefix(scheme))?;
     let address = rest.strip_suffix('/').unwrap_or(rest);
     let is_plain = address.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.:[]%".contains(&byte));
-    (is_plain && address.len() <= MAX_ADDRESS_BYTES && kv_client::host_of(address).is_some())
+    (is_plain && address.len() <= MAX_ADDRESS_BYTES && kv_client::internal::host_of(address).is_some())
         .then(|| address.to_ascii_lowercase())
 }
 

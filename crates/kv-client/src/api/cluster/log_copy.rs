@@ -47,7 +47,6 @@ impl LogReader {
     }
 }
 
-#[doc(hidden)]
 impl Client {
     /// Prepares to read many pages.
     #[must_use]

@@ -35,7 +35,6 @@ impl Client {
     }
 
     /// Changes the roster, and returns whether that was possible. For the gateway.
-    #[doc(hidden)]
     pub async fn change_roster(&self, change: RosterChange) -> Result<bool, Error> {
         Ok(self.write_op(Write::Roster(Box::new(change))).await?.effect == Effect::Set { set: true })
     }

@@ -27,7 +27,6 @@ impl Client {
     }
 
     /// Lists the connections of the node at `address`. Needs the role `root`. For `raftctl clients`.
-    #[doc(hidden)]
     pub async fn node_clients(&self, address: &str) -> Result<ClientList, Error> {
         match self.inquire(address, Inquiry::Clients).await? {
             Findings::Clients(clients) => Ok(clients),
@@ -36,7 +35,6 @@ impl Client {
     }
 
     /// Returns the keys that this client may read, in order. For the HTTP API.
-    #[doc(hidden)]
     pub async fn readable_keys(&self) -> Result<Vec<Keys>, Error> {
         match self.inquire(&self.address(), Inquiry::Readable).await? {
             Findings::Readable(keys) => Ok(keys),

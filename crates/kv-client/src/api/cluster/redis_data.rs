@@ -22,7 +22,6 @@ pub struct RedisHashes {
     pub hashes: BTreeMap<u64, Option<StateHash>>,
 }
 
-#[doc(hidden)]
 impl Client {
     /// The details of the status of one node; `None` if it sends none. It is not retried.
     pub async fn node_details(&self) -> Option<Details> {

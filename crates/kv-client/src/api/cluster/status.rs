@@ -91,7 +91,7 @@ pub struct Overview {
     pub rejections: BTreeMap<u64, String>,
 }
 
-/// What one node contributes to the diagnosis of an outage. For `raftctl`; not covered by the compatibility promise.
+/// What one node contributes to the diagnosis of an outage. For `raftctl`.
 #[derive(Clone, Debug, Default)]
 pub struct NodeCondition {
     /// Whether it has responded at one of the client's endpoints.
@@ -151,7 +151,6 @@ impl Client {
     }
 
     /// All of that at once. For `raftctl`.
-    #[doc(hidden)]
     pub async fn overview(&self) -> Result<Overview, Error> {
         let mut found = self.survey().await?;
 
@@ -174,7 +173,6 @@ impl Client {
     }
 
     /// Why no endpoint is ready; `None` as soon as one is. For `raftctl`.
-    #[doc(hidden)]
     pub async fn why_not_ready(&self) -> Option<String> {
         let mut requests = JoinSet::new();
         for address in self.shared.state.config.endpoints.clone() {
@@ -196,7 +194,6 @@ impl Client {
 
     /// The status with the addresses at which this client can ask each node. Through a forwarded port or the root socket, these
     /// differ from the advertised ones.
-    #[doc(hidden)]
     pub async fn status_for_dialing(&self) -> Result<ClusterStatus, Error> {
         let found = self.survey().await?;
         let advertised = members(&found);

@@ -8,7 +8,8 @@ use std::sync::{Arc, Mutex, OnceLock, mpsc};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use raft_net::{AcceptLimits, Encrypting, Encryption, HandshakeRefusal, PauseDetector, Stream};
+use raft_net::internal::PauseDetector;
+use raft_net::{AcceptLimits, Encrypting, Encryption, HandshakeRefusal, Stream};
 use raft_replica::config::NodeConfig;
 use raft_replica::server::caller::Caller;
 use raft_replica::server::handshake_rules::Serves;

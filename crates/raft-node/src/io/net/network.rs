@@ -26,15 +26,12 @@ pub struct Network {
     /// Further sockets for clients.
     pub client_listeners: Vec<std::net::TcpListener>,
     /// Further sockets for peers.
-    #[doc(hidden)]
     pub peer_listeners: Vec<std::net::TcpListener>,
     /// More sockets like `router_listener`.
-    #[doc(hidden)]
     pub further_router_listeners: Vec<std::net::TcpListener>,
     /// Encrypts the connections to peers. Without a router or a proxy, the node accepts peers only through it too.
     pub peer_encryption: Option<Arc<dyn Encryption>>,
     /// Whether it then also accepts clients only through it.
-    #[doc(hidden)]
     pub encrypts_clients: bool,
     /// Whether the router admits only peers that have proven who they are.
     pub authenticates_peers: bool,
@@ -43,7 +40,6 @@ pub struct Network {
     /// How much the node is preferred as the leader. The default is 1. With 0 it leads only while no other voter can.
     pub leader_priority: Option<u8>,
     /// How much compacted log the node keeps on its disk, for clients that copy it.
-    #[doc(hidden)]
     pub kept_log_bytes: u64,
 }
 

@@ -51,7 +51,7 @@ impl<M: StateMachine, S: Service<M>> NodeThread<M, S> {
             }
 
             if matches!(result, Err(NodeError::DiskOutdated))
-                && let Err(error) = raft_storage::discard_identity(&mut disk)
+                && let Err(error) = raft_storage::internal::discard_identity(&mut disk)
             {
                 result = Err(error.into());
             }

@@ -11,7 +11,8 @@ use std::time::{Duration, Instant};
 
 use raft_replica::disk::jobs::{DiskCompletion, DiskJob};
 use raft_replica::disk::queue::DiskQueue;
-use raft_storage::{Disk, FileCheck, Storage, WriteError};
+use raft_storage::internal::FileCheck;
+use raft_storage::{Disk, Storage, WriteError};
 use tokio::sync::mpsc;
 
 use crate::io::logging::{Logger, Subject};

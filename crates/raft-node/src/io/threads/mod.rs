@@ -6,7 +6,6 @@ pub(super) mod machine;
 mod remover;
 pub(super) mod snapshots;
 
-use raft_replica::machine::kind::{durable_of, typed_of};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{SyncSender, TrySendError};
@@ -17,6 +16,7 @@ use raft_replica::disk::machine_worker::MachineWorker;
 use raft_replica::disk::snapshot_worker::SnapshotWorker;
 use raft_replica::error::StartError;
 use raft_replica::machine::StateMachine;
+use raft_replica::machine::kind::{durable_of, typed_of};
 use raft_replica::replica::{LogRead, LogReadDone};
 use raft_storage::{FsDisk, LogReader, Storage};
 use tokio::sync::mpsc;

@@ -1,8 +1,7 @@
 //! Servers with real storages on disks in memory. The caller decides what is delivered, lost or synced, which server crashes, and when
 //! time passes. Nothing else happens, so equal choices give equal runs.
 //!
-//! This is the mechanism of [`Cluster`](super::Cluster). The tests of this workspace use it directly, and it is not covered by the
-//! promise of compatibility.
+//! This is the mechanism of [`Cluster`](super::Cluster). The tests of this workspace use it directly.
 
 mod calls;
 mod driver;

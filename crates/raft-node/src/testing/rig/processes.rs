@@ -134,7 +134,7 @@ impl<P: Program> Rig<P> {
     pub(super) fn fail(&mut self, id: NodeId, mut error: NodeError) {
         let site = self.server(id);
         if matches!(error, NodeError::DiskOutdated)
-            && let Err(failure) = raft_storage::discard_identity(&mut site.disk)
+            && let Err(failure) = raft_storage::internal::discard_identity(&mut site.disk)
         {
             error = failure.into();
         }

@@ -1,15 +1,16 @@
 //! What the threads and links of the servers do next, and the clock.
 
-use raft_replica::machine::kind::durable_of;
 use std::time::Duration;
 
 use raft_core::{Instant, NodeId};
 use raft_replica::disk::jobs::{MachineDone, MachineJob};
 use raft_replica::disk::machine_worker::{MachineWorker, Progress};
 use raft_replica::error::NodeError;
+use raft_replica::machine::kind::durable_of;
 use raft_replica::replica::Completion;
 use raft_replica::server::event::Event;
-use raft_storage::{FileCheck, LogReader, WriteError};
+use raft_storage::internal::FileCheck;
+use raft_storage::{LogReader, WriteError};
 
 use super::{Link, Program, Rig};
 

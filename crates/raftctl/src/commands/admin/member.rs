@@ -75,7 +75,7 @@ impl Member {
 fn new_member(text: &[u8]) -> Result<(u64, String), String> {
     let wrong = || format!("invalid member {}: expected ID=HOST:PORT, as in 4=10.0.0.4:7001", printable(text));
     let (id, address) = std::str::from_utf8(text).ok().and_then(|text| text.split_once('=')).ok_or_else(wrong)?;
-    kv_client::host_of(address).ok_or_else(wrong)?;
+    kv_client::internal::host_of(address).ok_or_else(wrong)?;
     Ok((node_id(id.as_bytes())?, address.to_owned()))
 }
 

@@ -2,7 +2,8 @@
 
 use std::fmt::Write as _;
 
-use kv_client::{RedisHashes, Revision};
+use kv_client::Revision;
+use kv_client::internal::RedisHashes;
 use kv_store::StateHash;
 use kv_store::protocol::AnnexPosition;
 

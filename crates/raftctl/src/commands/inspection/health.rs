@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use kv_client::{Overview, ScanRequest};
+use kv_client::ScanRequest;
+use kv_client::internal::Overview;
 use tokio::time::{Instant, sleep};
 
 use crate::arguments::node_id;

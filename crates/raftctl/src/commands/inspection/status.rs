@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use kv_client::{ClusterStatus, LevelBlocker, LevelStatus, NodeMemory, NodeReport, Overview};
+use kv_client::internal::Overview;
+use kv_client::{ClusterStatus, LevelBlocker, LevelStatus, NodeMemory, NodeReport};
 use kv_store::protocol::AnnexStatus;
 
 use super::replication::Replication;

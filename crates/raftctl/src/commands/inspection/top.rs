@@ -21,7 +21,8 @@ use std::io::{self, IsTerminal};
 use std::pin::pin;
 use std::time::{Duration, Instant};
 
-use kv_client::{Client, Overview};
+use kv_client::Client;
+use kv_client::internal::Overview;
 use raft_view::Detail;
 use ratatui::DefaultTerminal;
 use ratatui::crossterm::event::{self, Event, KeyCode, KeyEvent, KeyModifiers};

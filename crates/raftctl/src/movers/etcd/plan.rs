@@ -96,7 +96,7 @@ fn endpoint(text: &[u8], has_ca: bool) -> Result<String, String> {
         (Some(("http" | "https", address)), _) => address.trim_end_matches('/'),
         _ => url,
     };
-    let is_valid = kv_client::host_of(address).is_some() && !address.contains('/');
+    let is_valid = kv_client::internal::host_of(address).is_some() && !address.contains('/');
     let invalid = || format!("invalid ENDPOINT {}: expected HOST:PORT, as in 127.0.0.1:2379", printable(text));
     is_valid.then(|| address.to_owned()).ok_or_else(invalid)
 }

@@ -4,7 +4,8 @@ use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 
 use kv_client::{KeyValue, Revision};
-use kv_store::{Limits, SnapshotError, SnapshotReader, SnapshotRest, Stamp};
+use kv_store::protocol::{SnapshotReader, SnapshotRest};
+use kv_store::{Limits, SnapshotError, Stamp};
 use raftd_syntax::undo_file::{self, Removal};
 
 use super::input::Source;

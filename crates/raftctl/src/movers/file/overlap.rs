@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use kv_client::relay::Pages;
+use kv_client::internal::Pages;
 use kv_client::{Client, Consistency, Error, Get, KeyValue, Keys, LeaseId};
 use kv_store::protocol::Wanted;
 

@@ -76,7 +76,7 @@ impl Login {
 fn with_port(address: String) -> Option<String> {
     let has_port = address.contains(':') && !address.ends_with(']');
     let address = if has_port { address } else { format!("{address}:{DEFAULT_PORT}") };
-    (kv_client::host_of(&address).is_some() && !address.contains('#')).then_some(address)
+    (kv_client::internal::host_of(&address).is_some() && !address.contains('#')).then_some(address)
 }
 
 /// Undoes the percent-encoding of a part of a URL. An empty part is `None`.

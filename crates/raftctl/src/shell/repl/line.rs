@@ -30,7 +30,6 @@ pub(super) enum Expected {
 }
 
 /// The whole analysis of a line, for fuzzing.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct Typed<'a> {
     /// Where the completed word begins.

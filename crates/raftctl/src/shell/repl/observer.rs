@@ -4,7 +4,8 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use kv_client::{Client, ClientConfig, NodeReport, Overview};
+use kv_client::internal::Overview;
+use kv_client::{Client, ClientConfig, NodeReport};
 
 use super::above::Above;
 use crate::outage::Outage;

@@ -129,7 +129,7 @@ fn versions(given: &mut Given, settings: &mut Translation) -> Result<(), Refusal
                     .iter()
                     .any(|name| name == ours || format!("{name}_SHA256") == *ours && name.ends_with("1305"))
             };
-            let listed: Vec<&str> = raft_tls::TLS12_CIPHERS.into_iter().filter(is_listed).collect();
+            let listed: Vec<&str> = raft_tls::internal::TLS12_CIPHERS.into_iter().filter(is_listed).collect();
             let text = if listed.is_empty() { "none".to_owned() } else { listed.join(",") };
             settings.set(&TABLE.tls12_ciphers, text, &suites.source);
         }

@@ -5,7 +5,7 @@
 
 use bytes::Bytes;
 use hyper::{Response, StatusCode};
-use kv_client::relay::Pages;
+use kv_client::internal::Pages;
 use kv_client::{Client, Keys};
 use kv_store::MAX_ANSWER_BYTES;
 use kv_store::protocol::{Direction, ListedItem, Wanted};

@@ -31,7 +31,6 @@ impl Executor {
     }
 
     /// Whether nothing runs, and all that has run is committed.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_ready_to_hand_over(&self) -> bool {
         self.server.stage == Stage::Paused && self.is_committed()

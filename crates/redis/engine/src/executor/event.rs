@@ -115,7 +115,6 @@ impl ClientEvent {
 
 impl Executor {
     /// Handles an event.
-    #[doc(hidden)]
     pub fn step(&mut self, event: Event) {
         match event {
             Event::Client(id, event) => self.step_client(id, event),

@@ -14,13 +14,11 @@ impl Executor {
     }
 
     /// Takes the requests that have ended since the last call, if there are any.
-    #[doc(hidden)]
     pub fn take_report(&mut self) -> Option<Report> {
         self.server.activity.take_report()
     }
 
     /// Returns the usage of each connection that has done something since the last call. It visits all connections.
-    #[doc(hidden)]
     pub fn take_usages(&mut self) -> Vec<(ClientId, Usage)> {
         let server = &mut self.server;
         let now = server.clock.wall();

@@ -57,7 +57,6 @@ impl Executor {
 
     /// The dispatches so far have all that the batches up to this one have done for any session, or say that they are incomplete.
     /// `None` if sessions cannot move.
-    #[doc(hidden)]
     #[must_use]
     pub fn settled(&self) -> Option<Progress> {
         self.resuming.is_enabled.then_some(self.resuming.settled)
@@ -208,7 +207,6 @@ impl Executor {
     }
 
     /// When the next jobs are pushed back, because the session that has popped them has not come back.
-    #[doc(hidden)]
     #[must_use]
     pub fn orphans_due_at(&self) -> Option<Duration> {
         Some(self.server.receipts.first_loss()? + self.resuming.patience)

@@ -18,8 +18,8 @@ pub trait AuditLog: fmt::Debug + Sync + RefUnwindSafe {
 }
 
 /// Who sent a request and how it ended, as `docs/operate/audit.md` explains it.
-#[doc(hidden)]
 #[derive(Debug, Default)]
+#[expect(missing_docs, reason = "the manual explains each field")]
 pub struct AuditLine<'a> {
     pub user: Option<&'a str>,
     pub address: Option<SocketAddr>,
@@ -30,6 +30,7 @@ pub struct AuditLine<'a> {
 }
 
 impl AuditLine<'_> {
+    /// The result of a request that succeeded.
     pub const OK: &'static str = "ok";
     /// The result of a request that certainly changed nothing.
     pub const REJECTED: &'static str = "rejected";

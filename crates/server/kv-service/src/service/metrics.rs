@@ -14,8 +14,8 @@ use crate::latencies::Latencies;
 use crate::log_copy::Archivers;
 use crate::machine::KvMachine;
 
-#[doc(hidden)]
 impl ClientService {
+    /// How long the requests have taken.
     pub const fn latencies(&self) -> &Latencies {
         &self.latencies
     }
@@ -25,6 +25,7 @@ impl ClientService {
         self.backups
     }
 
+    /// What is known of the archivers that copy this node's log.
     pub const fn archivers(&self) -> Archivers {
         self.archivers
     }
@@ -57,6 +58,7 @@ impl ClientService {
         self.memory = Some(memory);
     }
 
+    /// The latest measurement of the memory, if the driver makes any.
     pub const fn memory(&self) -> Option<NodeMemory> {
         self.memory
     }

@@ -13,8 +13,8 @@ const MAX_LINES_PER_SECOND: u32 = 10;
 pub(super) const MAX_WORDS_BYTES: usize = 512;
 
 /// The fields of a line, which `docs/operate/slow.md` explains.
-#[doc(hidden)]
 #[derive(Debug, Default)]
+#[expect(missing_docs, reason = "the manual explains each field")]
 pub struct SlowLine<'a> {
     pub words: &'a str,
     pub user: Option<&'a str>,
@@ -34,6 +34,7 @@ pub struct SlowLine<'a> {
 }
 
 impl SlowLine<'_> {
+    /// Writes the line as a warning.
     pub fn log(&self) {
         let ms = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
         // Fields without a value are left out of the line.

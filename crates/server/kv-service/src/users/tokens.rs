@@ -23,7 +23,6 @@ const EARLIEST_DATE: Duration = Duration::from_secs(1_767_225_600);
 type TokenId = (Option<u64>, Stamp);
 
 /// How long the tokens of a node are valid.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TokenLife {
     /// From the login, and from each use if `is_extended`.

@@ -407,7 +407,7 @@ fn a_watch_pins_the_revisions_that_it_has_not_received() {
 fn a_revision_keeps_its_order_if_a_snapshot_replaces_the_store_within_it() {
     let mut stage = Stage::new();
     // At this level the snapshot lacks the order.
-    stage.store.raise_feature_level(kv_store::EVENT_ORDER_LEVEL - 1);
+    stage.store.raise_feature_level(kv_store::protocol::EVENT_ORDER_LEVEL - 1);
     let put = |key: &'static str| Op::set(key, vec![0; events::FRAME_BYTES]);
     let write = Write::Op(Op::Txn(Txn::default().then(["c", "b", "a"].map(put))));
     let entry = write.seal(&SessionHeader::only(ClientId(1), Stamp(0), Stamp(1)), &Principal::nobody());

@@ -1,11 +1,10 @@
 //! Opens a server's data directory and restores the state machine from its latest snapshot.
 
-use crate::machine::kind::{durable_of, typed_of};
-use crate::machine::tuning::Tuning;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use raft_core::{Entry, HardState, LogIndex, Payload, Snapshot};
-use raft_storage::{Corruption, Disk, LoadLimits, Options, RandomSource, Recovered, SnapshotError, Snapshots, Storage};
+use raft_storage::internal::LoadLimits;
+use raft_storage::{Corruption, Disk, Options, RandomSource, Recovered, SnapshotError, Snapshots, Storage};
 
 use crate::config::NodeConfig;
 use crate::disk::jobs::Resumption;
@@ -14,6 +13,8 @@ use crate::disk::snapshot_worker::SnapshotWorker;
 use crate::error::{RestoreFailure, StartError};
 use crate::machine::envelope::are_calls;
 use crate::machine::feature_levels::FeatureLevels;
+use crate::machine::kind::{durable_of, typed_of};
+use crate::machine::tuning::Tuning;
 use crate::machine::{StateMachine, replace_by_restored};
 
 /// Committed entries are evicted before they are applied if they have so many times the size of the tail.

@@ -3,7 +3,8 @@
 use std::collections::VecDeque;
 
 use raft_core::{DiskId, Write};
-use raft_storage::{Disk, FileCheck, Storage, WriteError};
+use raft_storage::internal::FileCheck;
+use raft_storage::{Disk, Storage, WriteError};
 
 use crate::disk::jobs::{DiskCompletion, DiskJob};
 

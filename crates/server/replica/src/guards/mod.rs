@@ -2,7 +2,7 @@
 //!
 //! A *guard* refuses, erases, exits or closes in order to protect the user. This table lists each kind once, with the faults
 //! that excuse it. An excuse is something that the run has injected, and never the guard's own trigger. The test cluster and the
-//! simulator both judge by this table. It is not covered by the promise of compatibility.
+//! simulator both judge by this table.
 
 mod signs;
 

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::{ClusterId, Configuration, DiskId, Entry, LogIndex, LogPosition, Member, Message, NodeId, Term};
-use raft_net::{LinkKind, Promises};
+use raft_net::LinkKind;
+use raft_net::internal::Promises;
 use serde::{Deserialize, Serialize};
 
 use crate::machine::field_sums::FieldSums;

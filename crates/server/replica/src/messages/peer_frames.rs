@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_core::{Body, DiskId, Entry, LogIndex, LogPosition, MAX_ADDRESS_BYTES, Message, NodeId, Payload, Term};
-use raft_net::{Frame, FrameKind, Promises};
+use raft_net::internal::Promises;
+use raft_net::{Frame, FrameKind};
 use serde::{Deserialize, Serialize};
 
 use super::answer::{Leadership, MAX_COMMAND_BYTES};

@@ -1,6 +1,5 @@
 //! The requests of clients: each is added to the table of pending requests, and answered exactly once.
 
-use crate::machine::tuning::Tuning;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -11,6 +10,7 @@ use super::requests::{QueuedCommand, Route, Sender, Ticket};
 use super::shared::pending::{self, Kind, NEVER, PendingRequest, RequestId, Requester};
 use super::{ClientName, MemberRequest, Replica, Request};
 use crate::machine::StateMachine;
+use crate::machine::tuning::Tuning;
 use crate::messages::answer::{Answer, Failure, MAX_COMMAND_BYTES};
 use crate::observe::recorder::Observation;
 

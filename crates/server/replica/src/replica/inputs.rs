@@ -7,7 +7,7 @@ use bytes::Bytes;
 use raft_core::{ClusterId, LogIndex, NodeId, PeerIdentity, Term};
 use raft_net::peer::SendError;
 use raft_net::{Announcement, LinkKind, Welcome};
-use raft_storage::FileCheck;
+use raft_storage::internal::FileCheck;
 
 use super::{Claim, Inquiry, LogReadDone, MemberRequest};
 use crate::disk::jobs::{DiskCompletion, MachineDone, SnapshotDone};

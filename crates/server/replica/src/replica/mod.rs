@@ -30,7 +30,6 @@ mod start;
 mod status;
 pub mod work;
 
-use crate::machine::kind::need_of;
 use std::time::Duration;
 
 pub use raft_core::PeerIdentity;
@@ -76,6 +75,7 @@ use self::work::Work;
 use crate::disk::jobs::{DiskCompletion, SnapshotDone, SnapshotJob};
 use crate::machine::StateMachine;
 use crate::machine::any_typed::Need;
+use crate::machine::kind::need_of;
 use crate::messages::answer::{Answer, Failure};
 use crate::observe::recorder::{Observation, Recorder};
 

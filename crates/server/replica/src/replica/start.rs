@@ -1,6 +1,5 @@
 //! The start of a replica: from what its disk holds, and with its settings.
 
-use crate::machine::tuning::Tuning;
 use raft_core::{ClusterTime, Configuration, Entry, HardState, Instant, LogIndex, NodeId, Raft, Restored};
 use raft_storage::{Corruption, Disk, Formation, Storage};
 
@@ -33,6 +32,7 @@ use crate::disk::jobs::DiskCompletion;
 use crate::error::StartError;
 use crate::machine::StateMachine;
 use crate::machine::feature_levels::FeatureLevels;
+use crate::machine::tuning::Tuning;
 use crate::observe::event::NodeEvent;
 
 /// What a disk holds for the protocol.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use raft_core::NodeId;
-use raft_storage::Mark;
+use raft_storage::internal::Mark;
 
 use super::{Inquiry, LogRead};
 use crate::disk::jobs::{DiskJob, MachineJob, SnapshotJob};
@@ -67,7 +67,7 @@ pub enum Next {
     Wait,
     /// The server has stopped on request, and has answered every request.
     Exit,
-    /// The server cannot go on. After [`NodeError::DiskOutdated`], its driver calls [`raft_storage::discard_identity`].
+    /// The server cannot go on. After [`NodeError::DiskOutdated`], its driver calls [`raft_storage::internal::discard_identity`].
     Fail(NodeError),
 }
 

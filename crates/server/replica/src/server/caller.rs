@@ -13,8 +13,7 @@ pub struct Caller {
     /// The user that the transport vouches for, such as the common name of a verified certificate.
     pub user: Option<String>,
     /// Whether this process has opened the connection for a client of another protocol. It takes none of the
-    /// `ClientSlots`, as that client has one. For `raftd`, and not covered by the promise of
-    /// compatibility.
+    /// `ClientSlots`, as that client has one. For `raftd`.
     pub is_relayed: bool,
     /// Whether it is on another host and has proven nothing, so that the service must give it no data without a login.
     pub needs_users: bool,

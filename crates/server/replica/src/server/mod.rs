@@ -20,7 +20,6 @@ pub mod service;
 pub mod start;
 pub mod waiter;
 
-use crate::machine::kind::need_of;
 use raft_core::Instant;
 
 use self::access::Access;
@@ -34,6 +33,7 @@ use self::waiter::Waiter;
 use crate::error::NodeError;
 use crate::machine::StateMachine;
 use crate::machine::any_typed::Need;
+use crate::machine::kind::need_of;
 use crate::messages::replies::Replies;
 use crate::replica::work::{Next, Search, Work};
 use crate::replica::{IMMEDIATELY, Replica};

@@ -14,6 +14,7 @@ use super::name::parse_cluster;
 use super::time::{WallTime, parse_period};
 
 #[derive(Debug, Args)]
+#[expect(missing_docs, reason = "clap would print a comment as help")]
 pub struct ArchiveFlags {
     #[command(flatten)]
     pub(super) location: Location,

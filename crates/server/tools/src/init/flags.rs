@@ -14,6 +14,7 @@ const LATER_ACTIONS: [&str; 6] = ["add_node", "move_node", "remove_node", "add_n
 
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("action").required(true))]
+#[expect(missing_docs, reason = "clap would print a comment as help")]
 pub struct InitFlags {
     /// Directory for the folders of the nodes, the clients and the CAs
     #[arg(value_name = "DIR", value_parser = parse_folder)]

@@ -74,8 +74,9 @@ impl<'a> BackupFile<'a> {
         let mut size_bytes = 0;
         while let Some(mut chunk) = machine.snapshot_chunk(&mut cursor, CHUNK_BYTES) {
             // Only replicas need the preface of a snapshot.
-            let left_bytes =
-                preface_bytes.get_or_insert_with(|| kv_store::preface_bytes(&chunk)).saturating_sub(size_bytes);
+            let left_bytes = preface_bytes
+                .get_or_insert_with(|| kv_store::protocol::preface_bytes(&chunk))
+                .saturating_sub(size_bytes);
             size_bytes += chunk.len() as u64;
             chunk.advance(left_bytes.min(chunk.len() as u64) as usize);
             file.write_all(&chunk)?;
@@ -101,5 +102,5 @@ pub(crate) fn folder_of(path: &Path) -> &Path {
 
 /// Makes the names in a folder durable.
 pub(crate) fn sync_folder(folder: &Path) -> io::Result<()> {
-    raft_storage::sync_directory(&File::open(folder)?)
+    raft_storage::internal::sync_directory(&File::open(folder)?)
 }

@@ -80,8 +80,15 @@ pub struct RestoreFlags {
 /// The two forms of `raftd restore`. The released [`RestoreFlags`] cannot express the second one.
 #[derive(Debug)]
 pub enum AllRestoreFlags {
+    /// The flags describe the new node.
     Explicit(RestoreFlags),
-    Configured { from: PathBuf, config: PathBuf },
+    /// A configuration file describes it.
+    Configured {
+        /// The backup.
+        from: PathBuf,
+        /// That file.
+        config: PathBuf,
+    },
 }
 
 impl Args for AllRestoreFlags {
@@ -139,6 +146,7 @@ pub struct RecoverFlags {
 /// The flags of `raftd recover`, including those that the released [`RecoverFlags`] has no field for.
 #[derive(Debug, Args)]
 pub struct AllRecoverFlags {
+    /// The flags that users' programs can build too.
     #[command(flatten)]
     pub flags: RecoverFlags,
     /// Configuration file of the new node, instead of --into, --id and --cluster
@@ -180,6 +188,7 @@ pub struct ReplayFlags {
 /// The flags of `raftd replay`, including those that the released [`ReplayFlags`] has no field for.
 #[derive(Debug, Args)]
 pub struct AllReplayFlags {
+    /// The flags that users' programs can build too.
     #[command(flatten)]
     pub flags: ReplayFlags,
     /// Also write the state to this file, as `raftctl backup` would

@@ -12,7 +12,8 @@ use std::time::{Duration, SystemTime};
 use kv_service::KvMachine;
 use raft_core::{ClusterId, ClusterTime, LogIndex, LogPosition, NodeId, Term};
 use raft_node::StateMachine;
-use raft_storage::{FsDisk, FsFile, NewCluster, OpenError, Options, SnapshotError, SnapshotWriter};
+use raft_storage::internal::NewCluster;
+use raft_storage::{FsDisk, FsFile, OpenError, Options, SnapshotError, SnapshotWriter};
 use raftd_syntax::lists::parse_members;
 use redis_state::usage::Summary;
 
@@ -31,8 +32,11 @@ const CLOCK_ORIGIN: Duration = Duration::from_secs(1_577_836_800);
 /// What a configuration file says about a node.
 #[derive(Debug)]
 pub struct NodeSettings {
+    /// Its data directory.
     pub data_dir: PathBuf,
+    /// Its ID.
     pub id: NodeId,
+    /// Where its peers reach it.
     pub peer_address: String,
 }
 
@@ -148,7 +152,7 @@ fn write_state(writer: &mut SnapshotWriter<FsFile>, machine: &mut KvMachine) -> 
 /// Nothing is overwritten.
 fn check_empty(directory: &Path) -> Result<(), ToolError> {
     let shown = directory.display();
-    let is_unused = raft_storage::is_unused(directory)
+    let is_unused = raft_storage::internal::is_unused(directory)
         .map_err(|error| ToolError::failed_at(format!("cannot read {shown}"), error))?;
     if is_unused {
         return Ok(());

@@ -19,7 +19,8 @@ use kv_store::FEATURE_LEVEL;
 use raft_core::{ClusterId, Configuration, Entry, LogIndex, LogPosition, NodeId, Payload, Snapshot, Term};
 use raft_node::{RestoreFailure, StateMachine};
 use raft_replica::disk::snapshot_worker::restore_machine;
-use raft_storage::{FsDisk, Snapshots, Survey, survey_from};
+use raft_storage::internal::survey_from;
+use raft_storage::{FsDisk, Snapshots, Survey};
 
 use self::merge::{Base, MergedLog, merge};
 use super::flags::AllRecoverFlags;

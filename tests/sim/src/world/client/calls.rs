@@ -4,7 +4,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use kv_client::simulation::{Action, Call, CallRequest as Wanted, ClientState, ConnectionError, When};
+use kv_client::internal::{Action, Call, CallRequest as Wanted, ClientState, ConnectionError, When};
 use kv_store::api::Consistency;
 use kv_store::ops::OPS_LEVEL;
 use kv_store::protocol::ANY_SIZE_LEVEL;

@@ -14,7 +14,7 @@ use std::rc::Rc;
 
 use bytes::Bytes;
 use kv_client::ClientConfig;
-use kv_client::simulation::{Call, ClientState};
+use kv_client::internal::{Call, ClientState};
 use kv_store::auth::ROOT;
 use kv_store::{Item, LeaseId, Refusal, Revision};
 use raft_node::ConnectionId;

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use bytes::Bytes;
-use kv_client::simulation::{ConnectionError, Greeting};
+use kv_client::internal::{ConnectionError, Greeting};
 use kv_store::Refusal;
 use kv_store::api::{self, RequestBody, RequestErrorKind, Response, ResponseBody};
 use kv_store::ops::OpRequest;

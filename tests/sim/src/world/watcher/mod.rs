@@ -6,7 +6,7 @@ mod events;
 use std::collections::VecDeque;
 
 use bytes::Bytes;
-use kv_client::simulation::Cursor;
+use kv_client::internal::Cursor;
 use kv_store::api::{Push, PushBody, Request, RequestBody, Response, ResponseBody, WatchEvent, WatchTarget};
 use kv_store::auth::ROOT;
 use kv_store::ops::{KeyChange, OpRequest, WatchPush};

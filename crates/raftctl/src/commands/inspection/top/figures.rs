@@ -4,7 +4,8 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use kv_client::{ClusterStatus, NodeReport, NodeStatistics, Overview};
+use kv_client::internal::Overview;
+use kv_client::{ClusterStatus, NodeReport, NodeStatistics};
 use kv_store::protocol::AnnexStatus;
 
 use super::protocol::{Piece, Protocol};

@@ -1,10 +1,10 @@
 //! Compares this server's state with those of the others, and stops using one that is wrong.
 
-use crate::machine::kind::typed_of;
 use raft_core::{Input, LogIndex};
 
 use super::runner::Hashes;
 use crate::machine::StateMachine;
+use crate::machine::kind::typed_of;
 use crate::messages::answer::Failure;
 use crate::messages::peer::PeerMessage;
 use crate::observe::event::NodeEvent;

@@ -1,7 +1,5 @@
 //! Applies committed commands (§3.5), and serves lease reads (§6.4.1).
 
-use crate::machine::kind::need_of;
-use crate::machine::tuning::Tuning;
 use std::time::Duration;
 
 use raft_core::{Entry, Instant, LogIndex, Payload, Raft, Term};
@@ -9,6 +7,8 @@ use raft_core::{Entry, Instant, LogIndex, Payload, Raft, Term};
 use super::runner::Applied;
 use crate::machine::StateMachine;
 use crate::machine::any_typed::Need;
+use crate::machine::kind::need_of;
+use crate::machine::tuning::Tuning;
 use crate::observe::recorder::Observation;
 use crate::replica::shared::Formed;
 use crate::replica::{REPLY_BYTES_PER_EFFORT, Replica};

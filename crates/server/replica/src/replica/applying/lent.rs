@@ -4,7 +4,6 @@
 //! An encoded state is read back before it becomes a snapshot. A small one is also tried out between snapshots, so that
 //! a developer learns of a faulty type at once.
 
-use crate::machine::kind::{need_of, typed_of};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -15,6 +14,7 @@ use crate::disk::jobs::{MachineDone, MachineJob, SnapshotDone};
 use crate::machine::StateMachine;
 use crate::machine::any_typed::Need;
 use crate::machine::any_typed::{AnyTyped, Product, Purpose, ReadBack, Returned};
+use crate::machine::kind::{need_of, typed_of};
 use crate::observe::event::NodeEvent;
 use crate::replica::snapshot::Snapshots;
 

@@ -17,7 +17,6 @@ mod lent;
 mod runner;
 mod snapshots;
 
-use crate::machine::kind::typed_of;
 use bytes::Bytes;
 
 use self::durable::Durable;
@@ -27,6 +26,7 @@ use super::Replica;
 use crate::disk::jobs::{MachineDone, Resumption};
 use crate::error::StartError;
 use crate::machine::StateMachine;
+use crate::machine::kind::typed_of;
 use crate::observe::event::NodeEvent;
 
 /// A box would make a replica lose the auto traits of its machine.

@@ -2,12 +2,12 @@
 //!
 //! The defaults are those of a machine that does everything on the node's thread. Another kind overrides what differs.
 
-use crate::machine::tuning::Tuning;
 use bytes::Bytes;
 use raft_core::{Entry, LogIndex, LogPosition, Snapshot};
 
 use crate::disk::jobs::{MachineDone, SnapshotDone, SnapshotJob};
 use crate::machine::StateMachine;
+use crate::machine::tuning::Tuning;
 use crate::replica::integrity::state_check::StateCheck;
 use crate::replica::log::evicted::Evicted;
 use crate::replica::shared::Shared;

@@ -8,7 +8,8 @@
 use std::time::Duration;
 
 use raft_core::{Instant, LogIndex, LogPosition};
-use raft_storage::{Corruption, FileCheck, ScrubOutcome};
+use raft_storage::internal::FileCheck;
+use raft_storage::{Corruption, ScrubOutcome};
 
 use crate::disk::jobs::DiskJob;
 use crate::observe::event::NodeEvent;

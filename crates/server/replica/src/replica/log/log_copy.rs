@@ -6,7 +6,7 @@
 use std::collections::VecDeque;
 
 use raft_core::{ClusterTime, Entry, LogIndex, LogPosition, Raft};
-use raft_storage::Retention;
+use raft_storage::internal::Retention;
 
 use crate::disk::jobs::DiskJob;
 use crate::machine::StateMachine;

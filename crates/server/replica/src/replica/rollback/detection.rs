@@ -18,8 +18,9 @@ use std::time::Duration;
 use raft_core::{
     AppendResult, Body, DiskId, Instant, LogIndex, LogPosition, Message, NodeId, PeerIdentity, Raft, Term, VoteDecision,
 };
-use raft_net::{Announcement, Promises};
-use raft_storage::Mark;
+use raft_net::Announcement;
+use raft_net::internal::Promises;
+use raft_storage::internal::Mark;
 
 use crate::messages::peer::PeerMessage;
 use crate::observe::event::NodeEvent;

@@ -12,7 +12,7 @@
 
 use raft_core::{AppendResult, Body, ClusterTime, Entry, Log, LogIndex, LogPosition, Message, Raft, Term};
 use raft_net::Announcement;
-use raft_storage::Notices;
+use raft_storage::internal::Notices;
 
 use crate::replica::shared::Shared;
 

@@ -4,7 +4,8 @@ use std::sync::Arc;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use kv_client::{Client, ClientBuilder, LogReader};
+use kv_client::internal::LogReader;
+use kv_client::{Client, ClientBuilder};
 use kv_store::protocol::{EntryMark, FoundLog, LogPage, LogReply, LogRequest};
 use raft_core::ClusterId;
 use tokio_util::sync::CancellationToken;
