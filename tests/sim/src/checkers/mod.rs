@@ -121,6 +121,8 @@ pub(crate) struct Checkers {
     pub(crate) answers: answers::Answers,
     pub(crate) alarms: false_alarms::FalseAlarms,
     pub(crate) slowdowns: false_alarms::Slowdowns,
+    /// The follower whose entries or acknowledgement were lost last, and when.
+    pub(crate) last_loss: Option<(usize, crate::time::Time)>,
     /// The pauses of servers that had just read their clocks.
     pub(crate) held_clocks: false_alarms::Slowdowns,
     pub(crate) read_indexes: read_index::ReadIndexes,
@@ -157,6 +159,7 @@ impl Checkers {
             answers: answers::Answers::default(),
             alarms: false_alarms::FalseAlarms::new(nodes),
             slowdowns: false_alarms::Slowdowns::default(),
+            last_loss: None,
             held_clocks: false_alarms::Slowdowns::default(),
             read_indexes: read_index::ReadIndexes::default(),
             real_time: real_time::RealTime::default(),

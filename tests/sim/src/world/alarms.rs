@@ -40,6 +40,17 @@ impl World {
         self.checkers.slowdowns.note(self.now..self.now + lasts + aftermath);
     }
 
+    /// Notes that entries for `follower`, or its acknowledgement, were lost. One follower may lag without holding up a commit.
+    /// If a second one does, the commit may have to wait for the next heartbeat.
+    pub(super) fn note_loss(&mut self, follower: usize) {
+        let heartbeat = self.scenario.settings.heartbeat_ms * MILLIS;
+        let earlier = self.checkers.last_loss.replace((follower, self.now));
+
+        if earlier.is_some_and(|(other, at)| other != follower && self.now <= at + heartbeat) {
+            self.checkers.slowdowns.note(self.now..self.now + heartbeat);
+        }
+    }
+
     /// Judges a guard by all that has happened to its machine.
     pub(crate) fn judge_guard(&mut self, node: usize, guard: Guard, sign: &dyn Display) {
         self.judge_guard_with(node, guard, sign, None);

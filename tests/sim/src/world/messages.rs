@@ -49,6 +49,13 @@ impl World {
         if self.random.chance(loss) {
             self.coverage.count(Count::Loss);
             self.trace.line(self.now, || format!("{id} → {to} {message} (lost)"));
+            if let PeerMessage::Raft(Message { body, .. }) = message {
+                if matches!(body, Body::AppendEntries { .. }) {
+                    self.note_loss(index);
+                } else if matches!(body, Body::AppendEntriesReply { .. }) {
+                    self.note_loss(from);
+                }
+            }
             return;
         }
         self.trace.line(self.now, || format!("{id} → {to} {message}"));
