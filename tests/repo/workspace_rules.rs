@@ -76,6 +76,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "etcd-gateway",
             "redis-engine",
             "redis-gateway",
+            "redis-resp",
             "redis-state",
             "raftd-admin",
             "raftd-syntax",

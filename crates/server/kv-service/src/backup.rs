@@ -9,13 +9,13 @@ use crate::cluster::cursor;
 use crate::context::Context;
 use crate::log_copy;
 use crate::reads::request_read;
-use crate::request::{PendingRead, PendingRequest, Waiting};
+use crate::request::{Continuation, PendingRequest, Waiting};
 
 /// Asks the node for a piece.
 pub(crate) fn request_part(mut request: Box<PendingRequest>, part: BackupPart, context: &mut Context<'_, '_>) {
     match part {
         BackupPart::Begin { consistency } => {
-            request.read = Some(PendingRead::Backup);
+            request.read = Some(Continuation::Backup);
             request_read(request, consistency, context.node);
         }
         BackupPart::First { covers } => request_start(request, Some(LogIndex(covers)), context),
@@ -27,7 +27,7 @@ pub(crate) fn request_part(mut request: Box<PendingRequest>, part: BackupPart, c
 pub(crate) fn request_start(mut request: Box<PendingRequest>, covers: Option<LogIndex>, context: &mut Context<'_, '_>) {
     // If the answer is a piece, it is of the snapshot that is the latest now.
     let label = context.node.snapshot().map(log_copy::label).map(Box::new);
-    request.read = Some(PendingRead::BackupStart { preface_bytes: None, label });
+    request.read = Some(Continuation::BackupStart { preface_bytes: None, label });
     context.node.copy_state(context.now, Waiting::client(request), covers);
 }
 
@@ -37,7 +37,7 @@ pub(crate) fn skip_preface(
     copy: &mut StateCopy,
     context: &mut Context<'_, '_>,
 ) -> Option<Box<PendingRequest>> {
-    let (Some(PendingRead::BackupStart { preface_bytes, .. }), StateCopy::Piece { data, next, .. }) =
+    let (Some(Continuation::BackupStart { preface_bytes, .. }), StateCopy::Piece { data, next, .. }) =
         (&mut request.read, copy)
     else {
         return Some(request);
@@ -54,7 +54,7 @@ pub(crate) fn skip_preface(
 /// The payload of the response: the first piece comes with the backup's label.
 pub(crate) fn payload(request: &PendingRequest, copy: &StateCopy) -> Bytes {
     match (&request.read, copy) {
-        (Some(PendingRead::BackupStart { label: Some(label), .. }), StateCopy::Piece { .. }) => label.to_payload(),
+        (Some(Continuation::BackupStart { label: Some(label), .. }), StateCopy::Piece { .. }) => label.to_payload(),
         (_, _) => Bytes::new(),
     }
 }

@@ -9,7 +9,7 @@ use raft_core::Instant;
 use raft_node::Answer;
 
 use crate::context::Node;
-use crate::request::{PendingRead, PendingRequest, Waiting};
+use crate::request::{Continuation, PendingRequest, Waiting};
 
 /// After this time, the node asks for a later index.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -28,7 +28,7 @@ impl CatchUp {
         let is_due = matches!(*self, Self::Due(at) if now >= at) && node.has_leader();
         if is_due {
             *self = Self::Requested;
-            node.read(Waiting::client(PendingRequest::of_service(now, PendingRead::CatchUp)), now.after(TIMEOUT));
+            node.read(Waiting::client(PendingRequest::of_service(now, Continuation::CatchUp)), now.after(TIMEOUT));
         }
         is_due
     }

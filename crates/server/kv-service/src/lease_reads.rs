@@ -12,7 +12,7 @@ use raft_core::Term;
 use crate::context::Context;
 use crate::latencies::Latencies;
 use crate::reads::{StoreReader, request_read};
-use crate::request::{PendingRead, PendingRequest};
+use crate::request::{Continuation, PendingRequest};
 
 /// The number of keys that lease reads examine in one iteration. An iteration has at most a thousand requests, so this
 /// never affects reads of single keys.
@@ -43,8 +43,8 @@ impl LeaseReads {
     ) {
         let term = context.node.use_lease(context.now).filter(|_| self.examined < MAX_KEYS_EXAMINED);
         // Taking the lease applies entries, which may revoke the right.
-        let is_allowed = |read: &&PendingRead| context.store().auth().check(request.identity, read.right()).is_ok();
-        let (Some(term), Some(PendingRead::Store(read))) = (term, request.read.as_ref().filter(is_allowed)) else {
+        let is_allowed = |read: &&Continuation| context.store().auth().check(request.identity, read.right()).is_ok();
+        let (Some(term), Some(Continuation::Store(read))) = (term, request.read.as_ref().filter(is_allowed)) else {
             return request_read(request, Consistency::Lease, context.node);
         };
         let result = reader.read(&request, read, context);

@@ -11,7 +11,7 @@ use raft_core::{ChangeRefusal, Instant, NodeId};
 use raft_node::{Answer, Failure, MemberRequest};
 
 use crate::context::Node;
-use crate::request::{PendingRead, PendingRequest, Waiting};
+use crate::request::{Continuation, PendingRequest, Waiting};
 
 /// How often the roster is looked at. The node wakes up more often than that for its heartbeats.
 const INTERVAL: Duration = Duration::from_millis(20);
@@ -84,7 +84,7 @@ impl Orders {
                     let is_invitation = matches!(order, Order::Join { .. }) && !has_connected(node, id);
                     let timeout = if is_invitation { INVITATION_TIMEOUT } else { ATTEMPT_TIMEOUT };
                     self.attempts.insert(id, Attempt { order, repeat_at: None });
-                    let waiter = Waiting::client(PendingRequest::of_service(now, PendingRead::Order(id)));
+                    let waiter = Waiting::client(PendingRequest::of_service(now, Continuation::Order(id)));
                     node.change_membership(now, waiter, request, now.after(timeout));
                     has_requested = true;
                 }

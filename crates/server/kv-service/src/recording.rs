@@ -9,7 +9,7 @@ use raft_view::{Detail, Event, Kind, Request};
 
 use crate::cluster::node_status;
 use crate::context::Context;
-use crate::request::{PendingRead, PendingRequest, Waiting};
+use crate::request::{Continuation, PendingRequest, Waiting};
 use crate::users::{Users, has_left};
 
 /// What header and status cost, in events.
@@ -20,7 +20,7 @@ pub(crate) fn request(mut request: Box<PendingRequest>, encoded: &[u8], context:
     let Some(wanted) = Request::from_payload(encoded) else {
         return context.reply(request.id, Ok(ResponseBody::NodeStatus(node_status(context.node))));
     };
-    request.read = Some(PendingRead::Events(wanted));
+    request.read = Some(Continuation::Events(wanted));
     context.node.defer(Waiting::client(request));
 }
 

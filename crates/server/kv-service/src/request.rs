@@ -52,7 +52,7 @@ pub(crate) struct PendingRequest {
     /// Before the deadline, so that the client still receives the reason of a timeout.
     pub(crate) early_deadline: Instant,
     /// `None` if nothing but a response is left to do once the node has answered.
-    pub(crate) read: Option<PendingRead>,
+    pub(crate) read: Option<Continuation>,
     /// For a local read, the revision that the client has seen.
     pub(crate) seen: Option<Revision>,
     /// For a write whose client may read the history afterwards.
@@ -70,7 +70,7 @@ pub(crate) struct PendingRequest {
 
 impl PendingRequest {
     /// A request that the service makes for itself.
-    pub(crate) fn of_service(now: Instant, purpose: PendingRead) -> Box<Self> {
+    pub(crate) fn of_service(now: Instant, purpose: Continuation) -> Box<Self> {
         let (receipt, id) =
             (Receipt { operation: CallKind::Other, at: now }, RequestId { connection: ConnectionId(0), number: 0 });
 
@@ -108,9 +108,9 @@ impl PendingRequest {
     }
 }
 
-/// What is read once the node has confirmed that its state is recent enough.
+/// What the service does once the node has answered: mostly a read of a state that is now known to be recent enough.
 #[derive(Debug)]
-pub(crate) enum PendingRead {
+pub(crate) enum Continuation {
     Store(AnyRead),
     RedisKeys(Box<AnnexListing>),
     Members,
@@ -136,7 +136,7 @@ pub(crate) enum PendingRead {
     Write(Bytes),
 }
 
-impl PendingRead {
+impl Continuation {
     /// The right to read it.
     pub(crate) fn right(&self) -> Right<'_> {
         match self {

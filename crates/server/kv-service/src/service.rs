@@ -37,7 +37,7 @@ use crate::passwords::{DerivedKey, PasswordJob};
 use crate::pins::Pins;
 use crate::reads::OwnState;
 use crate::redis_lease::RedisLease;
-use crate::request::{ClientRequest, PendingRead, PendingRequest, RequestId, Waiting};
+use crate::request::{ClientRequest, Continuation, PendingRequest, RequestId, Waiting};
 use crate::settings::{ServiceLimits, ServiceSettings};
 use crate::slow_log::SlowLog;
 use crate::strangers::Strangers;
@@ -234,10 +234,10 @@ impl Service<KvMachine> for ClientService {
         let Waiting::Client(ClientRequest(request)) = waiter else {
             return self.maintenance.handle_answer(now, &answer);
         };
-        if let Some(PendingRead::Order(id)) = request.read {
+        if let Some(Continuation::Order(id)) = request.read {
             return self.orders.handle_answer(now, id, &answer);
         }
-        if let Some(PendingRead::CatchUp) = request.read {
+        if let Some(Continuation::CatchUp) = request.read {
             return self.catch_up.handle_answer(now, &answer);
         }
 
@@ -271,7 +271,7 @@ impl Service<KvMachine> for ClientService {
 
     fn is_short(&self, waiter: &Waiting) -> bool {
         let Waiting::Client(ClientRequest(request)) = waiter else { return true };
-        request.read.as_ref().is_none_or(PendingRead::is_short)
+        request.read.as_ref().is_none_or(Continuation::is_short)
     }
 
     fn handle_left(&mut self, connection: ConnectionId, replies: &mut Replies) {

@@ -40,7 +40,7 @@ use crate::context::Context;
 use crate::errors::rejection;
 use crate::latencies::Latencies;
 use crate::passwords::{self, DerivedKey, PasswordJob};
-use crate::request::{PendingRead, PendingRequest, Waiting};
+use crate::request::{Continuation, PendingRequest, Waiting};
 use kv_store::protocol::{UserCall, disguise};
 
 /// The users of one node's clients.
@@ -107,7 +107,7 @@ impl Users {
             self.callers.check_confidential(request.id.connection)?;
         }
         let deadline = if is_login { login::confirmation_deadline(&request, context) } else { request.early_deadline };
-        request.read = Some(PendingRead::Users(Box::new(wanted)));
+        request.read = Some(Continuation::Users(Box::new(wanted)));
         context.node.read(Waiting::client(request), deadline);
         Ok(())
     }

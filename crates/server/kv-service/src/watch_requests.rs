@@ -11,7 +11,7 @@ use raft_node::{ConnectionId, Replies};
 
 use crate::context::Context;
 use crate::errors::{denied, rejection};
-use crate::request::{PendingRead, PendingRequest, RequestId, Waiting};
+use crate::request::{Continuation, PendingRequest, RequestId, Waiting};
 use crate::users::{Callers, Rights};
 use crate::watch::{Filter, Reader, Watches, check_retained};
 
@@ -70,7 +70,7 @@ impl WatchRequests {
             }
             _ => {
                 self.watches.add_pending(id, filter, from);
-                request.read = Some(PendingRead::Watch);
+                request.read = Some(Continuation::Watch);
                 node.read(Waiting::client(request), deadline);
             }
         }

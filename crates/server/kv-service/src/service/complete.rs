@@ -11,7 +11,7 @@ use super::ClientService;
 use crate::context::Context;
 use crate::errors::{cause, request_error};
 use crate::reads::{StoreReader, behind};
-use crate::request::{PendingRead, PendingRequest, Waiting};
+use crate::request::{Continuation, PendingRequest, Waiting};
 use crate::slow_log::Subject;
 use crate::users::{self, Rights};
 use crate::{backup, cluster, members, recording, redis_data};
@@ -120,22 +120,22 @@ impl ClientService {
 
         let unconfirmed = || RequestError { maybe_applied: false, ..error.clone() };
         match request.read.take() {
-            Some(PendingRead::Users(wanted)) => {
+            Some(Continuation::Users(wanted)) => {
                 return self.users.handle_confirmed(request, *wanted, Err(unconfirmed()), context);
             }
-            Some(PendingRead::Rights(_)) => return Err(unconfirmed()),
-            Some(PendingRead::Watch) => self.watches.cancel_pending(request.id),
+            Some(Continuation::Rights(_)) => return Err(unconfirmed()),
+            Some(Continuation::Watch) => self.watches.cancel_pending(request.id),
             Some(
-                PendingRead::Store(_)
-                | PendingRead::RedisKeys(_)
-                | PendingRead::Members
-                | PendingRead::Log(_)
-                | PendingRead::Backup
-                | PendingRead::BackupStart { .. }
-                | PendingRead::Events(_)
-                | PendingRead::Order(_)
-                | PendingRead::CatchUp
-                | PendingRead::Write(_),
+                Continuation::Store(_)
+                | Continuation::RedisKeys(_)
+                | Continuation::Members
+                | Continuation::Log(_)
+                | Continuation::Backup
+                | Continuation::BackupStart { .. }
+                | Continuation::Events(_)
+                | Continuation::Order(_)
+                | Continuation::CatchUp
+                | Continuation::Write(_),
             )
             | None => {}
         }
@@ -155,10 +155,10 @@ impl ClientService {
         self.users.callers.check(&request, read.right(), auth)?;
 
         match read {
-            PendingRead::Store(read) => {
+            Continuation::Store(read) => {
                 if let Some(revision) = context.store().awaited_revision(&read) {
                     let deadline = request.deadline;
-                    request.read = Some(PendingRead::Store(read));
+                    request.read = Some(Continuation::Store(read));
                     context.node.read_local(Waiting::client(request), revision.0, deadline);
                     return Ok(());
                 }
@@ -173,27 +173,30 @@ impl ClientService {
                 }
                 context.reply_with(id, response.body, response.payload);
             }
-            PendingRead::RedisKeys(listing) => {
+            Continuation::RedisKeys(listing) => {
                 let (page, effort) = redis_data::page(context.node.machine().redis(), *listing);
                 self.last_effort = effort;
                 self.clients.note_read(id.connection, page.keys.len());
                 context.reply_with(id, Ok(disguise::acknowledgement(context.store().revision())), page.to_payload());
             }
-            PendingRead::Log(wanted) => self.complete_log(request, wanted, context),
-            PendingRead::Rights(call) => self.serve(request, *call, Rights::Current, context)?,
-            PendingRead::Users(call) => self.users.handle_confirmed(request, *call, Ok(()), context)?,
-            PendingRead::Members => {
+            Continuation::Log(wanted) => self.complete_log(request, wanted, context),
+            Continuation::Rights(call) => self.serve(request, *call, Rights::Current, context)?,
+            Continuation::Users(call) => self.users.handle_confirmed(request, *call, Ok(()), context)?,
+            Continuation::Members => {
                 let body = ResponseBody::Members(cluster::members(context.node.members(), context.node));
                 members::reply(&request, body, context);
             }
-            PendingRead::Events(wanted) => {
+            Continuation::Events(wanted) => {
                 self.last_effort = recording::reply(&request, wanted, &mut self.users, context)?;
             }
-            PendingRead::BackupStart { .. } | PendingRead::Order(_) | PendingRead::CatchUp | PendingRead::Write(_) => {
+            Continuation::BackupStart { .. }
+            | Continuation::Order(_)
+            | Continuation::CatchUp
+            | Continuation::Write(_) => {
                 unreachable!("these wait for other answers")
             }
-            PendingRead::Watch => self.watches.start_pending(&request, &self.users.callers, context)?,
-            PendingRead::Backup => backup::request_start(request, None, context),
+            Continuation::Watch => self.watches.start_pending(&request, &self.users.callers, context)?,
+            Continuation::Backup => backup::request_start(request, None, context),
         }
 
         Ok(())
@@ -203,11 +206,11 @@ impl ClientService {
 /// What the log of slow requests says of one that has this answer. It learns of successful reads when they are served.
 pub(super) fn subject(request: &PendingRequest, answer: &Answer) -> Option<Subject> {
     match (request.read.as_ref()?, answer) {
-        (PendingRead::Write(envelope), Answer::Applied(reply)) => {
+        (Continuation::Write(envelope), Answer::Applied(reply)) => {
             Some(Subject::Write(envelope.clone(), Reply::decode(reply).map_or(0, |reply| reply.deleted_keys())))
         }
-        (PendingRead::Write(envelope), _) => Some(Subject::Write(envelope.clone(), 0)),
-        (PendingRead::Store(read), Answer::Failed(_)) => Some(Subject::Read(read.clone())),
+        (Continuation::Write(envelope), _) => Some(Subject::Write(envelope.clone(), 0)),
+        (Continuation::Store(read), Answer::Failed(_)) => Some(Subject::Read(read.clone())),
         (_, _) => None,
     }
 }

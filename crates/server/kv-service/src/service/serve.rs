@@ -11,7 +11,7 @@ use super::ClientService;
 use crate::context::Context;
 use crate::errors::request_error;
 use crate::reads::{StoreReader, request_read};
-use crate::request::{PendingRead, PendingRequest, RequestId, Waiting};
+use crate::request::{Continuation, PendingRequest, RequestId, Waiting};
 use crate::users::Rights;
 use crate::watch::Filter;
 use crate::{backup, cluster, level, members, memory, recording, redis_data};
@@ -37,7 +37,7 @@ impl ClientService {
         }
 
         let deadline = request.early_deadline;
-        request.read = Some(PendingRead::Rights(Box::new(call)));
+        request.read = Some(Continuation::Rights(Box::new(call)));
         context.node.read(Waiting::client(request), deadline);
         Ok(())
     }
@@ -57,7 +57,7 @@ impl ClientService {
             ApiCall::Write { envelope, encoded } => self.propose(request, &envelope, encoded, context)?,
             ApiCall::Read(read, consistency) => {
                 self.own_state.check(consistency, context.node)?;
-                request.read = Some(PendingRead::Store(read));
+                request.read = Some(Continuation::Store(read));
                 if consistency == Consistency::Lease {
                     let Self { lease_reads, pins, clients, slow_log, .. } = self;
                     lease_reads.read(request, StoreReader { pins, clients, slow_log }, context);
@@ -66,7 +66,7 @@ impl ClientService {
                 }
             }
             ApiCall::ReadAt(read, revision) => {
-                request.read = Some(PendingRead::Store(read));
+                request.read = Some(Continuation::Store(read));
                 // The past is the same on every node, so the leader is not asked.
                 if revision <= context.store().revision() {
                     context.node.read_local(Waiting::client(request), revision.0, deadline);
@@ -76,7 +76,7 @@ impl ClientService {
             }
             ApiCall::ListAnnex(listing, consistency) => {
                 self.own_state.check(consistency, context.node)?;
-                request.read = Some(PendingRead::RedisKeys(Box::new(listing)));
+                request.read = Some(Continuation::RedisKeys(Box::new(listing)));
                 request_read(request, consistency, context.node);
             }
             ApiCall::Watch { keys, from, previous, format } => {
@@ -99,7 +99,7 @@ impl ClientService {
                 context.reply(id, Ok(ResponseBody::StateHash { revision, hash }));
             }
             ApiCall::Members(options) => {
-                (request.read, request.options) = (Some(PendingRead::Members), options);
+                (request.read, request.options) = (Some(Continuation::Members), options);
                 context.node.read(Waiting::client(request), deadline);
             }
             ApiCall::ChangeMembers(change, options) => {
@@ -111,7 +111,7 @@ impl ClientService {
                 context.node.transfer(now, Waiting::client(request), to, deadline);
             }
             ApiCall::CopyLog(wanted) => {
-                request.read = Some(PendingRead::Log(wanted));
+                request.read = Some(Continuation::Log(wanted));
                 // A read index only shows where the log ends, which the client of a transfer asks afterwards.
                 let consistency =
                     if self.transfers.is_serving(id) { Consistency::Local } else { Consistency::Linearizable };
@@ -172,7 +172,7 @@ impl ClientService {
     ) -> Result<(), RequestError> {
         level::check_write(&envelope.write, context.node)?;
         memory::check_room(self.memory.as_ref(), context.store(), &envelope.write)?;
-        request.read = Some(PendingRead::Write(encoded.clone()));
+        request.read = Some(Continuation::Write(encoded.clone()));
         let entry = self.users.attribute(&request, &envelope.principal, encoded, context)?;
         self.limits.sizes().check_entry(entry.len())?;
         request.audit.check_room()?;

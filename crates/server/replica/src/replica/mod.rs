@@ -3,7 +3,7 @@
 //! Its server gives it the [`PeerEvent`]s, [`Request`]s and [`Completion`]s of `inputs`, and it fills the [`Work`] of `work`.
 //!
 //! Each topic is a module that owns its state and receives the state that all share (`shared`). Few topics call another:
-//! what concerns several is here, in `consequences` and in `applying`.
+//! what concerns several is here, in `consequences` and in `applying`. `invariants` says what must hold after each round.
 //!
 //! Requests and messages are taken one by one. `Replica::make_batches` makes one batch of those that arrived together: one
 //! AppendEntries per follower, one write, one read index.
@@ -15,6 +15,7 @@ mod formation;
 mod health;
 mod inputs;
 mod integrity;
+mod invariants;
 mod leadership;
 mod log;
 mod membership;
@@ -205,7 +206,8 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.membership.tick(&mut self.shared);
         self.rollback_check.tick(&mut self.shared);
 
-        // Another leader would wait for the old disk all over again.
+        // A member has come back with a new disk, and this leader waits for the old one before it replaces it. A preferred leader
+        // would begin that wait again, so the transfer waits until the replacement is done.
         let may_move = !self.membership.is_about_to_replace_a_disk(now);
         let is_sound = |id| may_move && !self.state_check.has_missed(id);
         self.priorities.tick(&mut self.shared, is_sound, |id, member| self.membership.leader_priority_of(id, member));

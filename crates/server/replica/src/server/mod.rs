@@ -146,6 +146,9 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
 
         let mut work = self.make_batches(now);
         self.replica.finish_round(&mut work);
+        if cfg!(debug_assertions) {
+            self.replica.check_invariants(work.is_empty());
+        }
 
         if work.is_empty() {
             self.settle(now);

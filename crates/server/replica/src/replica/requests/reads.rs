@@ -75,6 +75,11 @@ impl Reads {
         reads.into_iter().for_each(|request| shared.fail(request, failure));
     }
 
+    /// The lowest read index that a read waits for.
+    pub(in crate::replica) fn lowest_index(&self) -> Option<LogIndex> {
+        self.indexed.keys().next().copied()
+    }
+
     /// Answers the reads that are allowed now that the state machine has reached `revision`.
     pub(in crate::replica) fn answer_ready(&mut self, shared: &mut Shared, revision: u64) {
         while let Some(first) = self.indexed.first_entry().filter(|first| *first.key() <= shared.applied) {

@@ -354,6 +354,11 @@ impl Shared {
         id
     }
 
+    /// Whether all results of the steps so far are handled.
+    pub(super) fn is_settled(&self) -> bool {
+        self.consequences.is_empty()
+    }
+
     /// Takes the next result of the steps so far, in their order.
     pub(super) fn next_consequence(&mut self) -> Option<Consequence> {
         self.consequences.pop_front()

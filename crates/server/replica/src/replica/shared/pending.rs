@@ -131,6 +131,12 @@ impl<W> Pending<W> {
         self.counts.reads
     }
 
+    /// Whether the counts of all kinds add up to the requests in the table.
+    pub(in crate::replica) fn is_counted(&self) -> bool {
+        let Counts { commands, reads, transfers, member_changes, state_copies } = self.counts;
+        commands + reads + transfers + member_changes + state_copies == self.count()
+    }
+
     pub(in crate::replica) fn has(&self, request: RequestId) -> bool {
         self.requests.contains_key(request)
     }
