@@ -10,7 +10,7 @@ use raftd_tests::programs::output_of;
 fn check(program: &str, arguments: &[&str]) {
     if has_or_skips(program) {
         let folder = workspace_root().join("tests/clients/redis/programs");
-        let programs = [".", "../../deploy", "../../../docs/book"];
+        let programs = [".", "../../../deploy", "../../../../docs/book"];
         assert_eq!(output_of(Command::new(program).current_dir(folder).args(arguments).args(programs)), "");
     }
 }

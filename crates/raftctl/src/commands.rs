@@ -1,5 +1,5 @@
 //! The table of commands. Each folder is a group of `help`, and each file holds a few related commands, from their rows to
-//! their output. The commands about `raftctl` itself are beside the folders, and those that move data are in `movers/`.
+//! their output. The commands about `raftctl` itself are beside the folders.
 //!
 //! To add a command, write three things in one of these files, or in a new one that `GROUPS` lists;
 //! `revisions/compact.rs` is the shortest example:
@@ -47,6 +47,9 @@ pub(crate) mod admin {
     pub(super) mod user;
 }
 
+/// The data movers, which are a third of this crate.
+mod movers;
+
 pub(crate) mod completions;
 pub(crate) mod help;
 pub(crate) mod repl;
@@ -55,8 +58,8 @@ use self::admin::{member, user};
 use self::coordination::{lease, lock, watch};
 use self::inspection::{bench, clients, du, hash, health, log, record, status, top};
 use self::keys::{kv, range, txn};
+use self::movers::{backup, export, import, revert};
 use self::revisions::{compact, history};
-use crate::movers::{backup, export, import, revert};
 use crate::spec::Spec;
 
 /// The commands that `help` lists under one heading.

@@ -14,7 +14,7 @@
 //! 3. The command's file in `commands/` turns these arguments into a value, runs it against the cluster, and returns a report.
 //! 4. [`output`] writes the report, or the error, as text or JSON.
 //!
-//! `spec.rs` defines what a command must provide, and `commands.rs` explains how to add one. A first reading can skip `movers/`,
+//! `spec.rs` defines what a command must provide, and `commands.rs` explains how to add one. A first reading can skip `commands/movers/`,
 //! which moves data in bulk.
 //!
 //! The JSON fields and their order, the kinds of errors and the exit codes are a contract with programs. The tests state them
@@ -27,7 +27,6 @@ mod error;
 mod extra;
 pub mod flags;
 mod hints;
-mod movers;
 mod outage;
 pub mod output;
 mod part_file;

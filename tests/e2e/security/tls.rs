@@ -343,7 +343,10 @@ fn pem_files_as_people_save_them_work_or_the_cause_is_named() {
     }
     load(&Vec::from_iter(format!("\u{feff}{key}").encode_utf16().flat_map(u16::to_le_bytes))).unwrap();
     for (bytes, cause) in [
-        (key.encode_utf16().flat_map(u16::to_le_bytes).collect(), "in UTF-16"),
+        (
+            key.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+            "contains no private key (BEGIN PRIVATE KEY): line 1 is binary or in UTF-16",
+        ),
         (rcgen::KeyPair::generate().unwrap().serialize_der(), "is binary"),
         (key.replace("PRIVATE", "ENCRYPTED PRIVATE").into_bytes(), "is encrypted"),
         (key.as_bytes()[..100].to_vec(), "is not valid PEM"),

@@ -18,7 +18,7 @@ from pathlib import Path
 from resp import PATIENCE_S, Redis, Refused
 
 MIB = 1 << 20
-RAFTD = Path(os.environ.get("RAFTD", Path(__file__).resolve().parents[3] / "target/release/raftd"))
+RAFTD = Path(os.environ.get("RAFTD", Path(__file__).resolve().parents[4] / "target/release/raftd"))
 RAFTCTL = Path(os.environ.get("RAFTCTL", RAFTD.with_name("raftctl")))
 XTASK = Path(os.environ.get("XTASK", RAFTD.with_name("xtask")))
 # An election closes all Redis connections. The nodes share their cores with the load, which must not cause one.
