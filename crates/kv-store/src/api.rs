@@ -5,7 +5,7 @@
 
 pub use crate::plain::{WatchEvent, WatchTarget};
 pub use crate::protocol::{
-    Backup, BackupPart, BackupPlace, Consistency, LeaderChange, Leadership, MemberAddress, MemberChange, Members,
-    NodeAddress, NodeStatus, Push, PushBody, Request, RequestBody, RequestError, RequestErrorKind, Response,
-    ResponseBody,
+    AnyRead, ApiCall, Backup, BackupPart, BackupPlace, Consistency, LeaderChange, Leadership, MemberAddress,
+    MemberChange, Members, NodeAddress, NodeStatus, Push, PushBody, ReadResponse, Request, RequestBody, RequestError,
+    RequestErrorKind, Response, ResponseBody,
 };

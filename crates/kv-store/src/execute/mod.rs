@@ -38,6 +38,7 @@ pub(crate) use self::lease::{grant_lease, renew_lease};
 pub(crate) use self::maintenance::maintain;
 pub(crate) use self::operations::{Origin, Rules};
 pub(crate) use self::read::{Results, read};
+pub(crate) use self::rules::check_revision;
 pub(crate) use self::set::{compare_and_swap, delete, increment, set, set_leased};
 pub(crate) use self::task::{Begun, Task, Written};
 pub(crate) use self::write::{revoke_lease, write};

@@ -29,7 +29,7 @@ pub(super) const fn ttl_ns(ttl_ms: u64, max_ms: u64) -> Result<u64, Refusal> {
 }
 
 /// Whether the history has this revision.
-pub(super) fn check_revision(store: &Store, revision: Revision) -> Result<(), Refusal> {
+pub(crate) fn check_revision(store: &Store, revision: Revision) -> Result<(), Refusal> {
     let (oldest, current) = (store.oldest(), store.revision());
     if revision < oldest {
         return Err(Refusal::Compacted { oldest });

@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use super::KvStore;
 use crate::execute::{self, Begun, Task};
-use crate::model::{Change, Identity, PasswordHash, Refusal, Right, SWEPT_KEYS_PER_COMMAND, Stamp};
+use crate::model::{Change, Identity, PasswordHash, Refusal, Revision, Right, SWEPT_KEYS_PER_COMMAND, Stamp, Write};
 use crate::plain::{self, Command, Effect, Outcome};
 use crate::protocol::{AnyEnvelope, AnyWrite, LogEntry, Reply, SessionHeader, only_key};
 use crate::session::{Sender, SessionCheck};
@@ -82,6 +82,28 @@ impl KvStore {
             None => (self.store.revision(), self.begin_entry(index, stamp, envelope)),
         };
 
+        self.end_slice(before, step)
+    }
+
+    /// Applies a write as the next entry. Without a session, nothing is taken for a retry, and no reply is kept.
+    pub(crate) fn apply_without_session(&mut self, write: Write) -> Reply {
+        self.applied_index += 1;
+        self.store.begin_slice(usize::MAX);
+
+        let before = self.store.revision();
+        let step = self.execute(None, AnyWrite::Model(write));
+        let finish = |machine: &mut Self| machine.apply_with_results(machine.applied_index, Stamp(0), &Bytes::new());
+        self.end_slice(before, step).unwrap_or_else(|| finish(self))
+    }
+
+    /// Lets cluster time pass without an entry.
+    pub(crate) fn advance_time(&mut self, now: Stamp) {
+        self.latest_stamp = self.latest_stamp.max(now);
+    }
+
+    /// Returns the reply if the entry is finished. The store had the revision `before` when it began.
+    #[inline(always)]
+    fn end_slice(&mut self, before: Revision, step: Step) -> Option<Reply> {
         self.store.sweep(SWEPT_KEYS_PER_COMMAND + self.store.touched_keys());
 
         match step {

@@ -1,11 +1,13 @@
 //! The state machine: its parts, and what can be seen of them. `apply` changes it, `read` serves reads, `readers` keeps the
 //! past for those that take long, `memory` frees it, and `loading` fills a new one.
 
+// Rustdoc lists methods in the order of their modules.
 mod apply;
+mod read;
+
 mod details;
 mod loading;
 mod memory;
-mod read;
 mod readers;
 
 use self::apply::Unfinished;
@@ -50,7 +52,7 @@ impl Default for KvStore {
 }
 
 impl KvStore {
-    /// An empty store at [feature level](crate#feature-levels) 0. All nodes of a cluster must give the same limits.
+    /// An empty store at [feature level](crate::replicated#feature-levels) 0. All nodes of a cluster must give the same limits.
     pub fn new(limits: Limits) -> Self {
         Self {
             store: Store::default(),
@@ -70,7 +72,7 @@ impl KvStore {
         Self { store, sessions, auth, timeline, applied_index, latest_stamp, feature_level: 0, unfinished: None }
     }
 
-    /// From the next entry on this feature level holds ([the levels](crate#feature-levels)). It never falls. Snapshots
+    /// From the next entry on this feature level holds ([the levels](crate::replicated#feature-levels)). It never falls. Snapshots
     /// do not contain it: [`Self::restore`] keeps the present one, and a [`crate::RestoringStore`] needs it again.
     pub fn raise_feature_level(&mut self, level: u32) {
         self.feature_level = self.feature_level.max(level);

@@ -1,8 +1,10 @@
 //! Short ways to write a transaction, its comparisons and its operations.
 
+use std::time::Duration;
+
 use bytes::Bytes;
 
-use super::{Compare, Get, Keys, Op, Put, Relation, Revision, Test, Txn};
+use super::{Compare, Get, Keys, Op, Put, PutLease, Relation, Revision, Test, Txn};
 
 /// ```
 /// use kv_store::ops::{Compare, Op, Txn};
@@ -73,6 +75,13 @@ impl Op {
     #[must_use]
     pub fn set(key: impl Into<Bytes>, value: impl Into<Bytes>) -> Self {
         Self::Put(Put::new(key, value))
+    }
+
+    /// Sets `key` to `value`, and deletes it after `ttl`, which is rounded up to milliseconds.
+    #[must_use]
+    pub fn set_with_ttl(key: impl Into<Bytes>, value: impl Into<Bytes>, ttl: Duration) -> Self {
+        let ttl_ms = ttl.as_nanos().div_ceil(1_000_000).try_into().unwrap_or(u64::MAX);
+        Self::Put(Put { lease: PutLease::Own { ttl_ms }, ..Put::new(key, value) })
     }
 
     /// Deletes `key`.

@@ -13,5 +13,5 @@ pub const ANY_SIZE_LEVEL: u32 = 4;
 /// The feature level from which snapshots keep the order in which each revision wrote its keys.
 pub const EVENT_ORDER_LEVEL: u32 = 6;
 
-/// The highest [feature level](crate#feature-levels) that this crate knows.
+/// The highest [feature level](crate::replicated#feature-levels) that this crate knows.
 pub const FEATURE_LEVEL: u32 = 8;

@@ -25,7 +25,9 @@ use super::AnyWrite;
 use super::op_decoder::Decoder;
 use crate::encoding::Reader;
 use crate::encoding::Unreadable;
-use crate::model::{ClientId, MAX_AHEAD_NS, MAX_KEY_BYTES, MAX_PRINCIPAL_BYTES, MAX_VALUE_BYTES, Stamp, Write};
+use crate::model::{
+    ClientId, MAX_AHEAD_NS, MAX_KEY_BYTES, MAX_PRINCIPAL_BYTES, MAX_VALUE_BYTES, Op, Refusal, Stamp, Write,
+};
 use crate::plain::{BorrowedCommand, Command};
 
 /// The version of an envelope that holds a [`Command`].
@@ -89,6 +91,22 @@ impl Write {
     /// The bytes of its envelope.
     pub fn seal(&self, session: &SessionHeader, principal: &Principal) -> Bytes {
         session.seal_as(WRITE_VERSION, principal, self)
+    }
+}
+
+impl Op {
+    /// Returns its bytes, for a log that replicates a [`Store`](crate::Store). Every later release can read them.
+    #[must_use]
+    pub fn encode(&self) -> Bytes {
+        crate::encoding::encoded(self)
+    }
+
+    /// Reads what [`Op::encode`] has returned.
+    ///
+    /// # Errors
+    /// [`Refusal::Unreadable`] for any other bytes.
+    pub fn decode(bytes: &Bytes) -> Result<Self, Refusal> {
+        Decoder::whole(bytes, bytes, Decoder::op).map_err(|_| Refusal::Unreadable)
     }
 }
 

@@ -60,7 +60,7 @@ impl<'a> Decoder<'a> {
         })
     }
 
-    fn op(&mut self) -> Result<Op, Unreadable> {
+    pub(super) fn op(&mut self) -> Result<Op, Unreadable> {
         Ok(match self.value::<u8>()? {
             0 => Op::Get(self.value()?),
             1 => {

@@ -9,6 +9,7 @@ mod commands;
 mod envelope;
 mod event_order;
 mod exactly_once;
+mod front;
 mod golden;
 mod golden_any_size;
 mod golden_auth;
