@@ -25,13 +25,14 @@
 //! - `Send`: send the message; it may be lost.
 //! - `Write`: write it after the earlier writes, then step with `Persisted(number)`.
 //! - `Committed`: apply the entries of [`Raft::log`] up to there.
-//! - `SendSnapshot`, `StoreChunk`, `SnapshotInstalled`: read, store and restore a snapshot (§5). `Compacted`: the disk may
-//!   discard the log up to there. A driver that never sends `SnapshotTaken` does not get these. `SnapshotWanted`: take a
-//!   snapshot for a follower whose driver sent `StateLost`. `SnapshotRefused`: check the snapshot's file for corruption.
-//!   With [`Raft::note_chunk_sent`] a snapshot travels at the speed of the link, instead of one chunk per round trip.
+//! - `SendSnapshot`, `StoreChunk`, `SnapshotInstalled`: read, store and restore a snapshot (§5). If your snapshots fit into memory,
+//!   `WholeSnapshots` (feature `serde`) does the first two. A driver that never sends `SnapshotTaken` gets none of them.
+//! - The others report what has happened, and a simple driver only logs them.
 //! - Step with `Tick` when [`Raft::next_wakeup`] is reached.
 //! - Step with `Message`, `Propose` and `Read` as they arrive.
 //! - After a restart, [`Restored::replay`] the stored writes. The crate `mini-raftd` is a whole driver.
+//!
+//! The names in the four modules can also be imported from the crate's root.
 //!
 //! # The dissertation and the code
 //!
@@ -110,23 +111,57 @@ mod transfer;
 mod invariants;
 mod raft;
 
-pub use config::{Config, Restored, StartError};
+// For drivers.
+#[cfg(feature = "serde")]
+mod whole_snapshots;
+
+pub use config::{Config, Restored};
 pub use effect::Effect;
 pub use entry::{Entry, Payload, Snapshot};
-pub use input::{Input, ProposalId};
-pub use links::PeerIdentity;
+pub use input::Input;
 pub use log::Log;
-pub use lost_entries::LostEntries;
-pub use membership::configuration::{
-    Configuration, Half, Learner, MAX_ADDRESS_BYTES, MAX_LEARNERS, MAX_VOTERS, Member, MemberRole, NoVoters,
-};
-pub use membership::member_change::{ChangeRefusal, MemberChange};
-pub use message::{AppendResult, Body, Message, Poll, ReadId, ReadRound, Refusal, TransferReason, VoteDecision};
-pub use progress::TargetHealth;
+pub use message::Message;
 pub use raft::Raft;
-pub use reason::{ProposalRefusal, ProtocolViolation, ReadFailure, Reason, RoleName, TransferFailure};
-pub use types::{ClusterId, ClusterTime, DiskId, HardState, Incarnation, Instant, LogIndex, LogPosition, NodeId, Term};
-pub use write::{Write, WriteNumber};
+#[cfg(feature = "serde")]
+pub use whole_snapshots::WholeSnapshots;
+pub use write::Write;
+
+// Hidden so that the first page lists each name once, under its topic.
+#[doc(hidden)]
+pub use self::{members::*, messages::*, numbers::*, reasons::*};
+
+/// The members of a cluster, and changes of them (§4).
+pub mod members {
+    pub use crate::links::PeerIdentity;
+    pub use crate::membership::configuration::{
+        Configuration, Half, Learner, MAX_ADDRESS_BYTES, MAX_LEARNERS, MAX_VOTERS, Member, MemberRole, NoVoters,
+    };
+    pub use crate::membership::member_change::MemberChange;
+    pub use crate::progress::TargetHealth;
+}
+
+/// What a [`Message`] contains. A driver only carries it.
+pub mod messages {
+    pub use crate::lost_entries::LostEntries;
+    pub use crate::message::{AppendResult, Body, Poll, ReadRound, Refusal, TransferReason, VoteDecision};
+}
+
+/// IDs, terms, indices and times.
+pub mod numbers {
+    pub use crate::input::ProposalId;
+    pub use crate::message::ReadId;
+    pub use crate::types::{
+        ClusterId, ClusterTime, DiskId, HardState, Incarnation, Instant, LogIndex, LogPosition, NodeId, Term,
+    };
+    pub use crate::write::WriteNumber;
+}
+
+/// Why a role has changed, or a request has failed.
+pub mod reasons {
+    pub use crate::config::StartError;
+    pub use crate::membership::member_change::ChangeRefusal;
+    pub use crate::reason::{ProposalRefusal, ProtocolViolation, ReadFailure, Reason, RoleName, TransferFailure};
+}
 
 /// The README's example, as a test.
 #[cfg(doctest)]

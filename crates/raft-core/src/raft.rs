@@ -1,10 +1,5 @@
 //! The protocol's state machine: takes an input, dispatches it by role, and changes role in one place.
 
-mod driver_calls;
-mod eviction;
-mod messages;
-mod status;
-
 use alloc::vec::Vec;
 
 use bytes::Bytes;
@@ -337,3 +332,10 @@ impl Raft {
         }
     }
 }
+
+// Rustdoc lists methods in the order of their modules, so these come last, the most useful first.
+mod status;
+
+mod driver_calls;
+mod eviction;
+mod messages;

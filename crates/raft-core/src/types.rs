@@ -213,6 +213,15 @@ impl ClusterTime {
     }
 }
 
+/// A later time, such as a deadline. It saturates.
+impl core::ops::Add<Duration> for ClusterTime {
+    type Output = Self;
+
+    fn add(self, duration: Duration) -> Self {
+        Self(self.0.saturating_add(duration.as_nanos().try_into().unwrap_or(u64::MAX)))
+    }
+}
+
 /// The persistent state except the log (Figure 3.1), written as one record.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]

@@ -1,6 +1,5 @@
 //! The methods besides [`Raft::step`] that change a server's state.
 //!
-//! They are not variants of [`crate::Input`], because a new variant would break the programs that match on that enum.
 //! A simple driver such as `mini-raftd` needs none of them.
 
 use alloc::vec::Vec;
@@ -16,6 +15,7 @@ use crate::role::{Next, Role};
 use crate::types::{DiskId, Instant, LogIndex, LogPosition, NodeId};
 use crate::{membership_change, replication, snapshot};
 
+/// For an advanced driver. A simple one needs none of these.
 impl Raft {
     // --- feature levels ----------------------------------------------------------------------------------------------
 
@@ -45,7 +45,7 @@ impl Raft {
 
     /// Reports that the chunk of an [`Effect::SendSnapshot`] has the bytes in `sent`, and is not the last one. The leader
     /// then sends the next chunk without waiting for the reply, up to sixteen. Without these reports one chunk travels
-    /// per round trip, which is all that a follower of version 0.1.3 or earlier accepts.
+    /// per round trip.
     pub fn note_chunk_sent(
         &mut self,
         now: Instant,

@@ -34,6 +34,7 @@ mod share;
 mod slow_disks;
 mod snapshot;
 mod tables;
+mod whole_snapshots;
 mod with_serde;
 
 /// The example works and stays short.
