@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests may panic, that is how they fail")]
 
 mod announcements;
+mod channel;
 mod dial;
 mod frames;
 mod frames_on_sockets;

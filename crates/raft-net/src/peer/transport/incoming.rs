@@ -8,7 +8,7 @@ use bytes::BytesMut;
 use raft_core::{Configuration, DiskId, Incarnation, Input, NodeId};
 use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::{Semaphore, mpsc};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::task::JoinSet;
 
 use super::formation::cluster_of;
@@ -24,6 +24,8 @@ const LIMITS: AcceptLimits =
     AcceptLimits { handshake_timeout: Duration::from_secs(2), max_frame_bytes: MAX_FRAME_BYTES };
 /// Half of the 1,024 open files that a process usually may have, so that peers and the disk get theirs.
 const MAX_CLIENTS: usize = 512;
+/// Further connections wait in the kernel's queue, where they take no file.
+const MAX_HANDSHAKES: usize = 128;
 /// A request of this size still fits into a message to a peer.
 const MAX_REQUEST_BYTES: usize = MAX_FRAME_BYTES / 2;
 /// A client with so many requests without a response is not read.
@@ -34,12 +36,18 @@ const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 /// Serves each connection in a task of its own. They all end with this future.
 pub(super) async fn accept_all(listener: TcpListener, local: Arc<Local>) {
     let clients = Arc::new(Semaphore::new(MAX_CLIENTS));
+    let handshakes = Arc::new(Semaphore::new(MAX_HANDSHAKES));
     let mut connections = JoinSet::new();
 
     loop {
+        let next = async {
+            let slot = Arc::clone(&handshakes).acquire_owned().await.expect("the semaphore is never closed");
+            (listener.accept().await, slot)
+        };
+
         tokio::select! {
-            accepted = listener.accept() => match accepted {
-                Ok((stream, _)) => drop(connections.spawn(serve(stream, Arc::clone(&local), Arc::clone(&clients)))),
+            (accepted, slot) = next => match accepted {
+                Ok((stream, _)) => drop(connections.spawn(serve(stream, slot, Arc::clone(&local), Arc::clone(&clients)))),
                 Err(_) => tokio::time::sleep(ACCEPT_PAUSE).await,
             },
             Some(_) = connections.join_next() => {}
@@ -47,7 +55,7 @@ pub(super) async fn accept_all(listener: TcpListener, local: Arc<Local>) {
     }
 }
 
-async fn serve(stream: TcpStream, local: Arc<Local>, clients: Arc<Semaphore>) {
+async fn serve(stream: TcpStream, handshake_slot: OwnedSemaphorePermit, local: Arc<Local>, clients: Arc<Semaphore>) {
     let mut client_slot = None;
     let decide = |hello: &Hello| {
         if hello.role == Role::Client {
@@ -59,6 +67,7 @@ async fn serve(stream: TcpStream, local: Arc<Local>, clients: Arc<Semaphore>) {
 
     // A rejected dialer learns the reason, and reports it.
     let Ok((connection, hello)) = accept(stream, &LIMITS, decide).await else { return };
+    drop(handshake_slot);
 
     match hello.role {
         Role::Client => serve_client(connection, &local).await,
