@@ -50,10 +50,12 @@
 //! # Run it
 //! | to | use |
 //! |---|---|
-//! | encrypt the traffic between nodes, which is **plain and unauthenticated by default** | [`Network::encrypted`] |
+//! | encrypt the traffic between nodes, which other hosts need | [`Network::encrypted`] |
+//! | let keys or locks expire | [`Committed::stamp`], [`Handle::run_timers`] |
+//! | read without a majority | [`Handle::read_local`] |
 //! | run a job on the leader | [`Handle::while_leader`], [`Handle::leadership`] |
 //! | follow the changes of the state | [`Handle::applied`] |
-//! | add or remove a node | [`NodeConfig::join`], [`Handle::change_membership`] |
+//! | add or remove a node | [`NodeConfig::joining`], [`Handle::change_membership`] |
 //! | upgrade one node at a time | [`FeatureLevels`], [`testing::check_upgrade`] |
 //! | survive the loss of most nodes | [`Handle::backup`], [`restore`], [`recover`] |
 //! | answer a health check | [`Metrics::trouble`](metrics::Metrics::trouble) |
@@ -71,6 +73,7 @@ mod api;
 mod io;
 mod machine;
 mod root_names;
+#[cfg(feature = "testing")]
 pub mod testing;
 
 /// Runs the example of the README as a test.

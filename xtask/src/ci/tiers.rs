@@ -67,6 +67,7 @@ const LONG: &[Step] = &[
     Step::new("lints of the portable hosts", Cargo("clippy -p raftd-hosts --features portable -- -D warnings")),
     // In the workspace, the server's crates enable these features for all others.
     Step::new("lints without peer and settings", Cargo("clippy -p raft-net -p raftd-syntax -- -D warnings")),
+    Step::new("lints without the test cluster", Cargo("clippy -p raft-node --no-default-features -- -D warnings")),
     Step::new("lints of raft-net with peer", Cargo("clippy -p raft-net --features peer -- -D warnings")),
     Step::new(OPTIMISED_BUILD, Optimise(&["raftd", "raftctl", "sim"])),
     Step::new("simulator", Optimised("sim", "--seeds 2000 --twice 50 --quiet"))

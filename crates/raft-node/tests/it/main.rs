@@ -46,6 +46,7 @@ mod durable_node;
 mod embedding;
 mod feature_level;
 mod formation;
+mod importer;
 mod leader_changes;
 mod leadership;
 mod lease_reads;

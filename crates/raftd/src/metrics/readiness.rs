@@ -99,8 +99,8 @@ fn failed_check(trouble: Trouble, all: &[Trouble]) -> Option<(&'static str, Fail
         Trouble::NoLeader => ("leader", NoConsensus.because("no leader is known")),
         Trouble::NotApplying(_) | Trouble::BehindLeader(_) => ("caught_up", NoConsensus.because(trouble)),
         Trouble::NotCommitting(_) | Trouble::CommandsFail(..) => ("commits", NoConsensus.because(trouble)),
-        // `missing_entries` covers an incomplete log, with or without a leader.
-        Trouble::Restoring | Trouble::LogIncomplete | _ => return None,
+        // `missing_entries` covers an incomplete log, with or without a leader, and `member` a removal.
+        Trouble::Restoring | Trouble::LogIncomplete | Trouble::Removed | _ => return None,
     })
 }
 

@@ -122,6 +122,14 @@ impl NodeConfig {
         Ok(Self { cluster, ..config })
     }
 
+    /// A new node `id` that listens at `listen`, and asks to join the cluster that has a member at one of `members`. Start it with
+    /// an empty directory, and add it with `Handle::change_membership`. It can restart with the same settings.
+    #[must_use]
+    pub fn joining(id: NodeId, listen: impl ToString, members: &[impl ToString], data_dir: impl Into<PathBuf>) -> Self {
+        let join = members.iter().map(ToString::to_string).collect();
+        Self { join, ..Self::new(id, data_dir, listen.to_string()) }
+    }
+
     /// A node with default timers (T = 150 ms) and limits.
     #[must_use]
     pub fn new(id: NodeId, data_dir: impl Into<PathBuf>, listen: impl Into<String>) -> Self {

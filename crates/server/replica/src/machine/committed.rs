@@ -11,6 +11,8 @@ pub struct Committed {
     /// The only clock that a machine may use: nanoseconds in which the cluster has had a leader. It never decreases.
     ///
     /// It is no wall time: it starts at zero, and does not advance without a leader. For a date, put the time into the command.
+    ///
+    /// `stamp + duration` is a deadline that the state can store.
     pub stamp: ClusterTime,
     /// The cluster's [feature level](crate::machine::feature_levels::FeatureLevels) at this entry.
     pub level: u32,

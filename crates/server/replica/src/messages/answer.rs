@@ -123,7 +123,7 @@ pub enum Failure {
     #[error("the disk is full: writes are rejected until some space is free, no restart needed; reads are served")]
     NoSpace,
     /// The change of the membership was rejected. Nothing was done.
-    #[error("{0}")]
+    #[error("{}{}", .0, if matches!(.0, ChangeRefusal::NotLeader { leader: Some(_) }) { "; send the change there" } else { "" })]
     ChangeRefused(ChangeRefusal),
     /// The server to add has not requested to join. Nothing was done.
     #[error("node {} has not requested to join this cluster; start it with an address of this one, then add it again", id.as_u64())]

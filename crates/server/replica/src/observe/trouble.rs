@@ -37,6 +37,8 @@ pub enum Trouble {
     ClusterCopied,
     /// Its disk is full, and the log cannot be compacted, because the state does not survive a snapshot.
     LogCannotShrink,
+    /// It was removed from the cluster.
+    Removed,
 }
 
 impl fmt::Display for Trouble {
@@ -72,6 +74,7 @@ impl fmt::Display for Trouble {
                 "the disk is full, and no snapshot can replace the log; free some space, and correct the field that the \
                  node's log names",
             ),
+            Self::Removed => f.write_str("the node was removed from the cluster; stop it, and use one of the members"),
             Self::StatesDiffer => f.write_str(
                 "the nodes have different states, and no majority agrees on one, so reads are refused; roll back if this is \
                  an upgrade, and see the ALARM in the node's log",

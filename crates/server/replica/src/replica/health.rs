@@ -96,8 +96,8 @@ impl Health {
         }
 
         match trouble {
-            // Elections, forming and joining have their own lines.
-            Some(Trouble::NoLeader) => self.log_at = None,
+            // Elections, forming, joining and a removal have their own lines.
+            Some(Trouble::NoLeader | Trouble::Removed) => self.log_at = None,
             Some(trouble) => {
                 if shared.now >= *self.log_at.get_or_insert(shared.now.after(LOG_AFTER)) {
                     shared.events.push(NodeEvent::CannotServe(trouble));
@@ -135,6 +135,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         let is_rejoining = self.raft().is_some_and(is_unconfigured);
 
         let causes = [
+            self.is_removed().then_some(Trouble::Removed),
             self.rollback_check.trouble(&self.shared),
             self.membership.is_in_copied_cluster().then_some(Trouble::ClusterCopied),
             self.is_restoring().then_some(Trouble::Restoring),
