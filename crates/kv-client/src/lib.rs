@@ -38,7 +38,6 @@
 //!
 //! | module | responsible for |
 //! |---|---|
-//! | `compat` | the older ways to configure, to write a transaction and to watch |
 //! | `api/` | the public calls: keys, transactions, leases, locks, the cluster, users and backups |
 //! | `watch/` | watches, and the loop that resumes them at another node |
 //! | `builder`, `client` | creating a client; driving its calls over sockets |

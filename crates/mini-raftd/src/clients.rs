@@ -5,8 +5,8 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use kv_store::api::{NodeAddress, RequestError, RequestErrorKind, Response, ResponseBody};
-use kv_store::{KvStore, Outcome, Query, Refusal};
+use kv_store::api::{AnyRead, NodeAddress, RequestError, RequestErrorKind, Response, ResponseBody};
+use kv_store::{KvStore, Reply, Stamp};
 use raft_core::{LogIndex, ProposalId, ProposalRefusal, ReadFailure, ReadId};
 use raft_net::{Frame, FrameKind};
 use tokio::sync::mpsc::OwnedPermit;
@@ -19,7 +19,9 @@ pub(crate) struct Clients {
     /// Writes that are in the log, by their index.
     writes: BTreeMap<LogIndex, Client>,
     /// Reads that wait until a majority has confirmed that this server is still the leader (§6.4).
-    reads: BTreeMap<ReadId, (Client, Query)>,
+    reads: BTreeMap<ReadId, (Client, AnyRead)>,
+    /// Confirmed reads, which wait until the entry at their read index is applied.
+    confirmed: Vec<(LogIndex, Client, AnyRead)>,
 }
 
 impl Clients {
@@ -40,9 +42,9 @@ impl Clients {
         client.fail(if lacks_leader { RequestErrorKind::NoLeader } else { RequestErrorKind::Overloaded }, reason);
     }
 
-    pub(crate) fn finish_write(&mut self, index: LogIndex, outcome: Result<Outcome, Refusal>) {
+    pub(crate) fn finish_write(&mut self, index: LogIndex, reply: Reply) {
         if let Some(client) = self.writes.remove(&index) {
-            client.respond(ResponseBody::Written(outcome));
+            client.send(Ok(ResponseBody::Written(reply.outcome)), reply.results);
         }
     }
 
@@ -52,15 +54,20 @@ impl Clients {
         }
     }
 
-    pub(crate) fn add_read(&mut self, client: Client, query: Query) -> ReadId {
+    pub(crate) fn add_read(&mut self, client: Client, read: AnyRead) -> ReadId {
         self.last_id += 1;
-        self.reads.insert(ReadId(self.last_id), (client, query));
+        self.reads.insert(ReadId(self.last_id), (client, read));
         ReadId(self.last_id)
     }
 
-    pub(crate) fn finish_read(&mut self, id: ReadId, store: &KvStore) {
-        if let Some((client, query)) = self.reads.remove(&id) {
-            client.respond(ResponseBody::Answer(store.query(&query)));
+    pub(crate) fn confirm_read(&mut self, id: ReadId, index: LogIndex) {
+        self.confirmed.extend(self.reads.remove(&id).map(|(client, read)| (index, client, read)));
+    }
+
+    pub(crate) fn finish_reads(&mut self, applied: LogIndex, store: &KvStore, now: Stamp) {
+        for (_, client, read) in self.confirmed.extract_if(.., |(index, ..)| *index <= applied) {
+            let response = store.respond(&read, now);
+            client.send(response.body, response.payload);
         }
     }
 
@@ -81,17 +88,17 @@ pub(crate) struct Client {
 
 impl Client {
     pub(crate) fn respond(self, body: ResponseBody) {
-        self.send(Ok(body));
+        self.send(Ok(body), Bytes::new());
     }
 
     pub(crate) fn fail(self, kind: RequestErrorKind, message: impl ToString) {
         // An entry that was in the leader's log may still be committed by the next leader.
         let maybe_applied = kind == RequestErrorKind::LeaderChanged;
-        self.send(Err(RequestError { kind, message: message.to_string(), maybe_applied }));
+        self.send(Err(RequestError { kind, message: message.to_string(), maybe_applied }), Bytes::new());
     }
 
-    fn send(self, body: Result<ResponseBody, RequestError>) {
+    fn send(self, body: Result<ResponseBody, RequestError>, payload: Bytes) {
         let response = Response { id: self.request_id, leader: self.leader, body };
-        self.responder.send(Frame::new(FrameKind::Response, &response, Bytes::new()));
+        self.responder.send(Frame::new(FrameKind::Response, &response, payload));
     }
 }

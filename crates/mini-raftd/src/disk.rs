@@ -4,15 +4,18 @@
 //! `raft-net`, which has a checksum. Its length comes first, twice, so that a corrupt length is not taken for a torn write.
 
 use std::fs::{self, File};
-use std::io::Write as _;
+use std::io::{self, Write as _};
 use std::os::unix::fs::OpenOptionsExt;
-use std::path::PathBuf;
+use std::path::{self, Path, PathBuf};
+use std::time::UNIX_EPOCH;
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use raft_core::{DiskId, Incarnation, NodeId, PeerIdentity, Restored, Snapshot, Write, WriteNumber};
 use raft_net::{Frame, FrameKind};
 
-use crate::{Result, random};
+use crate::{Result, log, random};
+
+const CURE: &str = "leave this node stopped, since it may have lost what it has acknowledged";
 
 pub(crate) struct Disk {
     folder: PathBuf,
@@ -23,8 +26,8 @@ pub(crate) struct Disk {
     pub(crate) state: Restored,
     /// The data of `state.snapshot`.
     pub(crate) snapshot: Bytes,
-    /// The size of all records after the first.
-    pub(crate) appended_bytes: usize,
+    /// The size of the file without that data.
+    pub(crate) log_bytes: usize,
     /// The records that wait for the next sync, and the number of the last one.
     unsynced: BytesMut,
     last_unsynced: Option<WriteNumber>,
@@ -33,30 +36,31 @@ pub(crate) struct Disk {
 impl Disk {
     /// Reads the file, or creates it.
     pub(crate) fn open(folder: PathBuf, id: NodeId) -> Result<Self> {
-        let lock = fs::create_dir_all(&folder).and_then(|()| File::open(&folder));
-        let lock = lock.map_err(|error| format!("cannot use the folder {}: {error}", folder.display()))?;
+        let lock =
+            open_folder(&folder).map_err(|error| format!("cannot use the folder {}: {error}", folder.display()))?;
         lock.try_lock()
             .map_err(|_| format!("another process uses {}; give each node its own folder", folder.display()))?;
-        File::open(folder.join(".."))?.sync_all()?;
 
         // By its random ID, the other servers notice a disk that was emptied, and has forgotten its votes.
         let identity = PeerIdentity { id, disk: DiskId(random().into()), incarnation: Incarnation(0) };
         let (state, snapshot, unsynced) = Default::default();
-        let mut disk =
-            Self { folder, lock, identity, state, snapshot, appended_bytes: 0, unsynced, last_unsynced: None };
+        let mut disk = Self { folder, lock, identity, state, snapshot, log_bytes: 0, unsynced, last_unsynced: None };
 
         let path = disk.folder.join("log");
-        if path.try_exists()? {
-            let cure = "leave this node stopped, since it may have lost what it has acknowledged";
-            disk.replay(&fs::read(&path)?)
-                .map_err(|error| format!("{} is corrupt: {error}; {cure}", path.display()))?;
+        match fs::read(&path) {
+            Ok(bytes) => {
+                disk.replay(&bytes).map_err(|error| format!("{} is corrupt: {error}; {CURE}", path.display()))?
+            }
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+            Err(error) => return Err(disk.failed("read", error).into()),
         }
         if disk.identity.id != id {
             return Err(format!("{} belongs to {}; give {id} its own folder", path.display(), disk.identity.id).into());
         }
 
-        // By the count of starts, the other servers recognise late messages from before a crash.
-        disk.identity.incarnation.0 += 1;
+        // By a higher incarnation, the other servers notice a restart. With the clock, it also rises on a copy of this folder.
+        let now_ms = UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64;
+        disk.identity.incarnation.0 = now_ms.max(disk.identity.incarnation.0 + 1);
         disk.rewrite()?;
         Ok(disk)
     }
@@ -69,7 +73,7 @@ impl Disk {
         while !rest.is_empty() {
             let left_bytes = rest.len();
             let Some(record) = read_record(&mut rest)? else {
-                eprintln!("{} cut a torn record of {left_bytes} bytes off its log", self.identity.id);
+                log(format!("{} cut a torn record of {left_bytes} bytes off its log", self.identity.id));
                 break;
             };
             self.state.replay(record.fields()?);
@@ -87,11 +91,10 @@ impl Disk {
     /// Makes all writes durable. Returns the number of the last one, unless there was none since the last call.
     pub(crate) fn sync(&mut self) -> Result<Option<WriteNumber>> {
         if !self.unsynced.is_empty() {
-            let mut file = File::options().append(true).open(self.folder.join("log"))?;
-            file.write_all(&self.unsynced)?;
-            file.sync_data()?;
+            let file = File::options().append(true).open(self.folder.join("log"));
+            write_durably(file, &self.unsynced).map_err(|error| self.failed("write", error))?;
 
-            self.appended_bytes += self.unsynced.len();
+            self.log_bytes += self.unsynced.len();
             self.unsynced.clear();
         }
         Ok(self.last_unsynced.take())
@@ -115,17 +118,34 @@ impl Disk {
         write_record(&Frame::new(FrameKind::Raft, &(self.identity, &self.state), self.snapshot.clone()), &mut record)?;
 
         let new = self.folder.join("log.new");
-        let mut file = File::options().write(true).create(true).truncate(true).mode(0o600).open(&new)?;
-        file.write_all(&record)?;
-        file.sync_all()?;
+        let file = File::options().write(true).create(true).truncate(true).mode(0o600).open(&new);
+        write_durably(file, &record)
+            .and_then(|()| fs::rename(new, self.folder.join("log")))
+            .and_then(|()| self.lock.sync_all())
+            .map_err(|error| self.failed("replace", error))?;
 
-        fs::rename(new, self.folder.join("log"))?;
-        self.lock.sync_all()?;
-
-        self.appended_bytes = 0;
+        self.log_bytes = record.len() - self.snapshot.len();
         self.unsynced.clear();
         Ok(())
     }
+
+    pub(crate) fn failed(&self, action: &str, error: impl std::fmt::Display) -> String {
+        format!("{} cannot {action} {}: {error}", self.identity.id, self.folder.join("log").display())
+    }
+}
+
+/// Creates the folder if it is missing. The name of a new folder is durable only once its parent is synced.
+fn open_folder(folder: &Path) -> io::Result<File> {
+    let folder = path::absolute(folder)?;
+    let missing = folder.ancestors().take_while(|ancestor| !ancestor.exists()).count();
+
+    fs::create_dir_all(&folder)?;
+    folder.ancestors().skip(1).take(missing).try_for_each(|parent| File::open(parent)?.sync_all())?;
+    File::open(folder)
+}
+
+fn write_durably(file: io::Result<File>, bytes: &[u8]) -> io::Result<()> {
+    file.and_then(|mut file| file.write_all(bytes).and_then(|()| file.sync_data()))
 }
 
 fn write_record(frame: &Frame, output: &mut BytesMut) -> Result<()> {
@@ -138,8 +158,8 @@ fn write_record(frame: &Frame, output: &mut BytesMut) -> Result<()> {
 /// Takes the next record off `rest`. Returns `None` for a last record that a crash has torn: that one was never
 /// synced, so it was never acknowledged.
 fn read_record(rest: &mut &[u8]) -> Result<Option<Frame>> {
-    // After a power loss, some file systems show zeros where the data was not written.
-    if rest.len() < 8 || rest.iter().all(|byte| *byte == 0) {
+    // After a power loss, some file systems show zeros where the data was not written, with or without the length.
+    if rest.iter().skip(8).all(|byte| *byte == 0) {
         return Ok(None);
     }
 
@@ -149,6 +169,6 @@ fn read_record(rest: &mut &[u8]) -> Result<Option<Frame>> {
     }
 
     let Some(record) = rest.split_off(..length as usize) else { return Ok(None) };
-    let frame = Frame::decode(&mut record.into(), usize::MAX)?;
-    Ok(Some(frame.ok_or("a record is shorter than its frame")?))
+    let frame = Frame::decode(&mut record.into(), usize::MAX).ok().flatten();
+    Ok(Some(frame.ok_or("a record does not match its checksum")?))
 }

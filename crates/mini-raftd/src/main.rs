@@ -9,19 +9,21 @@ mod disk;
 mod requests;
 mod snapshots;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::hash::{BuildHasher, RandomState};
+use std::io::{Write as _, stderr, stdout};
 use std::process::ExitCode;
 use std::time::Duration;
 
 use kv_store::{KvStore, Policy, Stamp};
-use raft_core::{ClusterTime, Config, Effect, Input, Instant, LogIndex, NodeId, Payload, PeerIdentity, Raft};
+use raft_core::{
+    ClusterTime, Config, Effect, Input, Instant, LogIndex, NodeId, Payload, PeerIdentity, Raft, WholeSnapshots,
+};
 use raft_net::peer::{Received, Transport};
 
 use crate::arguments::Arguments;
 use crate::clients::Clients;
 use crate::disk::Disk;
-use crate::snapshots::Transfers;
 
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
 
@@ -38,7 +40,7 @@ struct Server {
     store: KvStore,
     applied: LogIndex,
     clients: Clients,
-    transfers: Transfers,
+    snapshots: WholeSnapshots,
     addresses: BTreeMap<NodeId, String>,
     /// The index of this leader's latest maintenance command.
     maintenance: LogIndex,
@@ -48,7 +50,7 @@ struct Server {
 #[tokio::main]
 async fn main() -> ExitCode {
     let Err(error) = async { Server::start(Arguments::parse()?).await?.run().await }.await;
-    eprintln!("error: {error}");
+    log(format!("error: {error}"));
     ExitCode::FAILURE
 }
 
@@ -57,8 +59,8 @@ impl Server {
     async fn start(Arguments { id, addresses, folder }: Arguments) -> Result<Self> {
         let mut disk = Disk::open(folder, id)?;
 
-        let log = move |line: &str| eprintln!("{id} {line}");
-        let transport = Transport::start(disk.identity, &addresses, &disk.state.initial, log).await?;
+        let log_link = move |line: &str| log(format!("{id} {line}"));
+        let transport = Transport::start(disk.identity, &addresses, &disk.state.initial, log_link).await?;
 
         // The first start has just learned the disk IDs of the members.
         disk.state.initial = transport.members().clone();
@@ -80,7 +82,7 @@ impl Server {
             store,
             applied: LogIndex(0),
             clients: Clients::default(),
-            transfers: Transfers::default(),
+            snapshots: WholeSnapshots::default(),
             addresses,
             maintenance: LogIndex(0),
             started: tokio::time::Instant::now(),
@@ -88,7 +90,8 @@ impl Server {
         // The entries after the snapshot are applied again as soon as they are known to be committed.
         server.restore_snapshot()?;
 
-        println!("{id} is ready, with term {} and a log up to {}", server.raft.term(), server.raft.log().last_index());
+        let (term, last_index) = (server.raft.term(), server.raft.log().last_index());
+        _ = writeln!(stdout(), "{id} is ready, with term {term} and a log up to {last_index}");
         Ok(server)
     }
 
@@ -111,11 +114,11 @@ impl Server {
             while let Some(number) = self.disk.sync()? {
                 self.step(Input::Persisted(number))?;
             }
+            self.clients.finish_reads(self.applied, &self.store, Stamp(self.time().0));
             self.take_snapshot_if_due()?;
 
             // New clients learn the leader, and the cluster's clock, from which they compute their deadlines.
-            let time = self.raft.leader_time(self.now()).unwrap_or(self.raft.log().last_stamp());
-            self.transport.set_status(self.raft.leader(), time);
+            self.transport.set_status(self.raft.leader(), self.time());
         }
     }
 
@@ -123,43 +126,34 @@ impl Server {
         Instant(0).after(self.started.elapsed())
     }
 
-    /// Gives an input to Raft, and executes the effects in their order.
-    fn step(&mut self, input: Input) -> Result<()> {
-        let mut inputs = VecDeque::from([input]);
-        while let Some(input) = inputs.pop_front() {
-            let mut effects = Vec::new();
-            self.raft.step(self.now(), input, &mut effects);
-
-            for effect in effects {
-                inputs.extend(self.execute(effect)?);
-            }
-        }
-        Ok(())
+    fn time(&self) -> ClusterTime {
+        self.raft.leader_time(self.now()).unwrap_or(self.raft.log().last_stamp())
     }
 
-    /// Returns the input that confirms the effect, if it needs one.
+    /// Gives an input to Raft, and executes the effects in their order.
+    fn step(&mut self, input: Input) -> Result<()> {
+        let (now, mut effects) = (self.now(), Vec::new());
+        let received = self.snapshots.step(&mut self.raft, now, input, &mut effects);
+        effects.into_iter().try_for_each(|effect| self.execute(effect))?;
+
+        // A leader's snapshot replaces the log only once it is on the disk.
+        let Some((snapshot, data)) = received else { return Ok(()) };
+        self.disk.compact(snapshot.clone(), data)?;
+        self.step(Input::SnapshotReceived(snapshot))
+    }
+
     #[expect(clippy::wildcard_enum_match_arm, reason = "the other effects only report what has happened")]
-    fn execute(&mut self, effect: Effect) -> Result<Option<Input>> {
+    fn execute(&mut self, effect: Effect) -> Result<()> {
         match effect {
             Effect::Send { to, message } => self.transport.send(to, &message),
             Effect::Write(write) => self.disk.append(write)?,
             Effect::Committed { index } => self.apply_up_to(index),
+            Effect::SnapshotInstalled { .. } => self.restore_snapshot()?,
 
             Effect::ProposalAccepted { id, first } => self.clients.accept_proposal(id, first.index),
             Effect::ProposalRefused { id, reason } => self.clients.refuse_proposal(id, reason),
-            Effect::ReadReady { id, index } => {
-                self.apply_up_to(index);
-                self.clients.finish_read(id, &self.store);
-            }
+            Effect::ReadReady { id, index } => self.clients.confirm_read(id, index),
             Effect::ReadFailed { id, reason } => self.clients.fail_read(id, reason),
-
-            Effect::SendSnapshot { to, term, last, offset, max_bytes } => {
-                self.send_chunk(to, term, last, offset, max_bytes)
-            }
-            Effect::StoreChunk { last, offset, data, done } => {
-                return self.store_chunk(last, offset, &data, done).map(Some);
-            }
-            Effect::SnapshotInstalled { .. } => self.restore_snapshot()?,
 
             Effect::RoleChanged { .. } => {
                 self.log(effect);
@@ -169,7 +163,7 @@ impl Server {
             }
             _ => self.log(effect),
         }
-        Ok(None)
+        Ok(())
     }
 
     /// Applies committed entries to the state machine, in the order of the log (§3.5).
@@ -178,8 +172,8 @@ impl Server {
             self.applied = entry.position.index;
 
             if let Payload::Command(command) = &entry.payload {
-                let outcome = self.store.apply(self.applied.0, Stamp(entry.stamp.0), command);
-                self.clients.finish_write(self.applied, outcome);
+                let reply = self.store.apply_with_results(self.applied.0, Stamp(entry.stamp.0), command);
+                self.clients.finish_write(self.applied, reply);
             }
         }
     }
@@ -197,8 +191,13 @@ impl Server {
     }
 
     fn log(&self, line: impl std::fmt::Display) {
-        eprintln!("{}@{} {line}", self.raft.id(), self.raft.term());
+        log(format!("{}@{} {line}", self.raft.id(), self.raft.term()));
     }
+}
+
+/// `eprintln!` would end the server if nobody reads its log any more.
+fn log(line: String) {
+    _ = stderr().write_all((line + "\n").as_bytes());
 }
 
 /// The standard library seeds its hashers with the system's randomness.

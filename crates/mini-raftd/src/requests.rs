@@ -1,8 +1,7 @@
 //! The requests of `raftctl` and `kv-client` (§6), and their responses.
 
 use bytes::Bytes;
-use kv_store::Envelope;
-use kv_store::api::{MemberAddress, NodeAddress, NodeStatus, Request, RequestBody, RequestErrorKind, ResponseBody};
+use kv_store::api::{ApiCall, MemberAddress, NodeAddress, NodeStatus, Request, RequestErrorKind, ResponseBody};
 use raft_core::{Input, NodeId};
 use raft_net::Frame;
 use tokio::sync::mpsc::OwnedPermit;
@@ -11,33 +10,32 @@ use crate::clients::Client;
 use crate::{Result, Server};
 
 impl Server {
-    #[expect(clippy::wildcard_enum_match_arm, reason = "the other requests are left to raftd, and to the reader")]
     pub(crate) fn handle_request(&mut self, frame: Frame, responder: OwnedPermit<Frame>) -> Result<()> {
-        let Ok(request) = frame.fields::<Request>() else { return Ok(()) };
-        let client = Client { request_id: request.id, responder, leader: self.other_leader() };
+        // A request begins with its ID, so even one that cannot be decoded gets a response.
+        let client = Client { request_id: frame.fields().unwrap_or_default(), responder, leader: self.other_leader() };
+        let request = frame.fields::<Request>().ok();
 
-        match request.body {
-            RequestBody::NodeStatus => client.respond(ResponseBody::NodeStatus(self.status())),
-            RequestBody::StateHash { revision } => {
+        match request.and_then(|request| ApiCall::decode(request.body, frame.payload).ok()) {
+            Some(ApiCall::Status(_)) => client.respond(ResponseBody::NodeStatus(self.status())),
+            Some(ApiCall::StateHash(revision)) => {
                 let revision = revision.unwrap_or(self.store.revision());
                 client.respond(ResponseBody::StateHash { revision, hash: self.store.hash_at(revision) });
             }
 
             // Only the leader serves these. A follower names it, and the client retries there (§6.2).
-            RequestBody::Write | RequestBody::Read { .. } if client.leader.is_some() => {
+            Some(ApiCall::Write { .. } | ApiCall::Read(..) | ApiCall::ReadAt(..)) if client.leader.is_some() => {
                 client.fail(RequestErrorKind::NoLeader, "this node is not the leader");
             }
 
-            // The payload is the command, such as `set` or `del`. It goes into the log unchanged.
-            RequestBody::Write if Envelope::decode(&frame.payload).is_ok() => {
-                self.propose(frame.payload, Some(client))?
-            }
-            RequestBody::Read { query, .. } => {
-                let id = self.clients.add_read(client, query);
+            // The command, such as `set` or `del`, goes into the log as the client has encoded it.
+            Some(ApiCall::Write { encoded, .. }) => self.propose(encoded, Some(client))?,
+            Some(ApiCall::Read(read, _) | ApiCall::ReadAt(read, _)) => {
+                let id = self.clients.add_read(client, read);
                 self.step(Input::Read { id })?;
             }
-            _ => client
-                .fail(RequestErrorKind::Invalid, "mini-raftd lacks this command, and values over 1 MiB; use raftd"),
+
+            // The other requests are left to raftd, and to the reader.
+            _ => client.fail(RequestErrorKind::Invalid, "mini-raftd lacks this command; use raftd"),
         }
         Ok(())
     }

@@ -3,6 +3,8 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
+use raftd_tests::patience::until;
+
 use super::nodes::{Nodes, error_of};
 
 /// A single node that has set `a` and then `b`, and is stopped. Also returns its file, and where the record of `b` begins.
@@ -31,9 +33,9 @@ fn a_torn_last_record_is_cut() {
     let ctl = nodes.ctl(&[1]);
 
     let cut = [1, 8, 9, 30, file.len() - last_record - 1].map(|kept| file[..last_record + kept].to_vec());
-    let zeroed = [&file[..last_record], &[0; 100]].concat();
+    let zeroed = [0, 8].map(|kept| [&file[..last_record + kept], &vec![0; file.len() - last_record]].concat());
 
-    for torn in cut.into_iter().chain([zeroed]) {
+    for torn in cut.into_iter().chain(zeroed) {
         fs::write(nodes.path("n1/log"), torn).unwrap();
         nodes.start_nodes(&[1]);
         assert_eq!(ctl.run(&["get", "b"]).json()["found"], false);
@@ -46,7 +48,7 @@ fn a_torn_last_record_is_cut() {
         assert_eq!(ctl.run(&["get", "c"]).done()["value"], "3");
         nodes.kill(1);
     }
-    assert_eq!(nodes.output(1).matches("cut a torn record").count(), 6);
+    assert_eq!(nodes.output(1).matches("cut a torn record").count(), 7);
 }
 
 #[test]
@@ -87,4 +89,48 @@ fn an_emptied_node_is_refused_and_its_original_data_is_accepted() {
     fs::rename(nodes.path("original"), nodes.path("n3")).unwrap();
     nodes.start_nodes(&[3]);
     assert_eq!(nodes.ctl(&[3]).run(&["get", "a"]).done()["value"], "1");
+}
+
+#[test]
+fn a_follower_catches_up_from_an_earlier_copy_of_its_file() {
+    let mut nodes = Nodes::start(3);
+    let leader = nodes.leader();
+    let [copied, other] = nodes.others(leader)[..] else { unreachable!() };
+    let file = nodes.path(&format!("n{copied}/log"));
+
+    nodes.kill(copied);
+    let copy = fs::read(&file).unwrap();
+    nodes.start_nodes(&[copied]);
+    nodes.kill(other);
+    nodes.ctl(&[leader]).run(&["set", "a", "1"]).done();
+
+    nodes.kill(copied);
+    fs::write(&file, copy).unwrap();
+    nodes.start_nodes(&[copied]);
+
+    nodes.ctl(&[leader]).run(&["set", "b", "2"]).done();
+}
+
+#[test]
+fn restarts_do_not_postpone_a_snapshot() {
+    let mut nodes = Nodes::start(1);
+
+    for _ in 0..4 {
+        nodes.ctl(&[1]).run(&["set", "a", &"v".repeat(100_000)]).done();
+        nodes.kill(1);
+        nodes.start_nodes(&[1]);
+    }
+
+    assert!(nodes.output(1).contains("restored the snapshot"));
+}
+
+#[test]
+fn a_failed_write_names_the_node_and_its_file() {
+    let nodes = Nodes::start(3);
+    nodes.ctl(&[1, 3]).run(&["set", "a", "1"]).done();
+    fs::remove_dir_all(nodes.path("n2")).unwrap();
+
+    nodes.ctl(&[1, 3]).run(&["set", "a", "2"]).done();
+
+    until(|| nodes.output(2), |output| output.contains("error: n2 cannot write n2/log: "));
 }

@@ -29,12 +29,17 @@ fn raftctl_works_through_every_node() {
         assert_eq!(ctl.run(&["get", "color"]).json()["found"], false);
 
         let refusal = ctl.run(&["member", "list"]).json();
-        assert_eq!(refusal["message"], "mini-raftd lacks this command, and values over 1 MiB; use raftd");
+        assert_eq!(refusal["message"], "mini-raftd lacks this command; use raftd");
+        for command in ["log", "clients"] {
+            let refusal = ctl.run(&[command]).json().to_string();
+            assert!(refusal.contains("mini-raftd lacks this command"), "{refusal}");
+        }
     }
 
     let ctl = nodes.ctl(&ALL);
     eventually(|| ctl.run(&["hash"]).json()["equal"] == true);
-    ctl.run(&["set", "lock", "mine", "--ttl", "1s"]).done();
+    ctl.run(&["txn", "if absent(lock) then incr visits; set lock mine --ttl 1s"]).done();
+    assert_eq!(ctl.run(&["scan", "--from-key", "m", "--to-key", "w"]).done()["items"][0]["value"], "4");
     eventually(|| ctl.run(&["get", "lock"]).json()["found"] == false);
 }
 
@@ -118,6 +123,26 @@ fn snapshots_bound_the_log_and_bring_a_lagging_node_up_to_date() {
     assert_eq!(ctl.run(&["scan", "--keys"]).done()["items"].as_array().unwrap().len(), 7);
     assert_eq!(ctl.run(&["get", "key-4"]).done()["version"], WRITES / 5);
     assert!(nodes.output(3).contains("candidate → leader"));
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_crowd_of_silent_clients_leaves_files_for_the_log() {
+    use std::net::TcpStream;
+
+    use rustix::process::{Resource, Rlimit, prlimit};
+
+    let nodes = Nodes::start(1);
+    let mut script = nodes.ctl(&[1]).script();
+    assert_eq!(script.ask("set a 1")["ok"], true);
+
+    let limit = Rlimit { current: Some(200), maximum: Some(200) };
+    prlimit(Some(nodes.pid(1)), Resource::Nofile, limit).unwrap();
+    let _crowd = Vec::from_iter((0..300).map(|_| TcpStream::connect(&nodes.endpoints(&[1])[0]).unwrap()));
+
+    for _ in 0..20 {
+        assert_eq!(script.ask("incr a")["ok"], true);
+    }
 }
 
 #[test]

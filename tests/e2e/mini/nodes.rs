@@ -66,6 +66,11 @@ impl Nodes {
         self.running[&id].signal(signal).unwrap();
     }
 
+    #[cfg(target_os = "linux")]
+    pub(super) fn pid(&self, id: u64) -> rustix::process::Pid {
+        self.running[&id].pid()
+    }
+
     pub(super) fn endpoints(&self, ids: &[u64]) -> Vec<String> {
         ids.iter().map(|&id| self.ports.address(id)).collect()
     }

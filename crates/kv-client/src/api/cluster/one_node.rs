@@ -60,7 +60,7 @@ impl Client {
                 Err(Error::denied_by(error))
             }
             Err(error) if error.kind == RequestErrorKind::Invalid => {
-                Err(Error::new(ErrorKind::Server, format!("{address} does not know this request; upgrade it")))
+                Err(Error::new(ErrorKind::Server, format!("{address}: {error}")))
             }
             Err(error) => Err(unavailable(format!("{address}: {error}"))),
         }
