@@ -2,18 +2,28 @@
 
 use std::process::Command;
 
-use raftd_local::cargo::{cargo, workspace_root};
+use raftd_local::cargo::{cargo, target_directory, workspace_root};
 use raftd_tests::programs::{output_of, xtask};
+
+const REPOSITORY: &str = "https://example.org/raftd";
 
 /// Packages need versions beside paths, licences, and free names.
 #[test]
 fn the_crates_can_be_packaged() {
-    let packaged = Command::new(xtask()).args(["package", "--only", "crates"]).output().unwrap();
+    let packaged =
+        Command::new(xtask()).args(["package", "--only", "crates", "--repository", REPOSITORY]).output().unwrap();
     let log = String::from_utf8_lossy(&packaged.stderr);
     assert!(packaged.status.success(), "{log}");
     for name in ["raftd-core", "raftd-client", "raftctl"] {
         assert!(log.contains(&format!("Packaging {name} v")), "{log}");
     }
+
+    let package = target_directory().unwrap().join(format!("package/raftd-node-{}.crate", env!("CARGO_PKG_VERSION")));
+    let file = |name| output_of(Command::new("tar").arg("-xOf").arg(&package).args(["--wildcards", name]));
+    assert!(file("*/Cargo.toml").contains(&format!("repository = \"{REPOSITORY}\"")));
+
+    let readme = file("*/README.md");
+    assert!(readme.contains(&format!("]({REPOSITORY}/blob/HEAD/docs/guide/embedding.md)")) && !readme.contains("](.."));
 }
 
 /// With the manifest of its README, and so with only the features that it names.

@@ -12,6 +12,8 @@ use raftd_local::cargo::{cargo, target_directory, workspace_root};
 use raftd_local::tools::{remove_folder, succeed};
 use toml::{Table, Value};
 
+use super::readme;
+
 /// The crates, and their names in a registry.
 const NAMES: [(&str, &str); 22] = [
     ("raft-core", "raftd-core"),
@@ -42,7 +44,8 @@ const NAMES: [(&str, &str); 22] = [
 ///
 /// # Errors
 /// If a file cannot be written, or a manifest has not the expected structure.
-pub(super) fn package(verify: bool) -> Result<()> {
+pub(super) fn package(verify: bool, repository: Option<&str>) -> Result<()> {
+    let repository = repository.map(|url| url.trim_end_matches('/').trim_end_matches(".git"));
     let target = target_directory()?;
     let copy = target.join("package-source");
     remove_folder(&copy)?;
@@ -56,14 +59,27 @@ pub(super) fn package(verify: bool) -> Result<()> {
 
     let workspace = read(&copy.join("Cargo.toml"))?;
     for (name, registry_name) in NAMES {
-        let folder = copy.join(folder_of(&workspace, name).with_context(|| format!("the workspace lacks {name}"))?);
+        let place = Path::new(folder_of(&workspace, name).with_context(|| format!("the workspace lacks {name}"))?);
+        let folder = copy.join(place);
         // These depend on other parts of the workspace.
         for left_out in ["benches", "examples", "tests"].map(|part| folder.join(part)) {
             remove_folder(&left_out)?;
         }
         let manifest = folder.join("Cargo.toml");
-        rewrite(&manifest, &manifest, |parts| rename_package(parts, name, registry_name))?;
+        rewrite(&manifest, &manifest, |parts| rename_package(parts, name, registry_name, repository))?;
+
+        let file = folder.join("README.md");
+        fs::read_to_string(&file)
+            .and_then(|text| fs::write(&file, readme::for_registry(&text, place, repository)))
+            .with_context(|| format!("cannot rewrite {}", file.display()))?;
     }
+
+    if verify {
+        let mut documenting = cargo();
+        documenting.current_dir(&copy).args(["doc", "--workspace", "--no-deps", "--target-dir"]).arg(&target);
+        succeed(documenting.env("RUSTDOCFLAGS", "-Dwarnings"))?;
+    }
+
     let mut packaging = cargo();
     packaging.current_dir(&copy).args(["package", "--workspace", "--allow-dirty", "--target-dir"]).arg(&target);
     if !verify {
@@ -105,11 +121,12 @@ fn rename_dependencies(manifest: &mut Table) -> Option<()> {
 }
 
 /// Gives the package its name in a registry, and removes the targets that were left out.
-fn rename_package(manifest: &mut Table, name: &str, registry_name: &str) -> Option<()> {
+fn rename_package(manifest: &mut Table, name: &str, registry_name: &str, repository: Option<&str>) -> Option<()> {
     manifest.retain(|key, _| !["dev-dependencies", "bench", "test", "example"].contains(&key));
     let package = manifest.get_mut("package")?.as_table_mut()?;
     package.remove("publish");
     package.insert("name".to_owned(), registry_name.into());
+    package.extend(repository.map(|url| ("repository".to_owned(), url.into())));
     let library = manifest.entry("lib").or_insert_with(|| Table::new().into()).as_table_mut()?;
     library.insert("name".to_owned(), name.replace('-', "_").into());
     Some(())

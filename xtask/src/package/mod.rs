@@ -3,6 +3,7 @@
 
 mod crates;
 mod programs;
+mod readme;
 
 use std::process::ExitCode;
 
@@ -13,9 +14,12 @@ pub(crate) struct Arguments {
     /// Build only these packages
     #[arg(long)]
     only: Option<Part>,
-    /// Also build each crate as a dependent would
+    /// Also build each crate as a dependent would, and its documentation
     #[arg(long)]
     verify: bool,
+    /// The web address of your repository, for the crates' metadata and the links in their READMEs
+    #[arg(long, value_name = "URL")]
+    repository: Option<String>,
     /// Package the unoptimised programs of the tests
     #[arg(long)]
     debug: bool,
@@ -42,9 +46,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
             ensure!(!arguments.debug, "--only binaries always optimises; `cargo build` makes unoptimised programs");
             println!("{}", raftd_local::shipped::build_shipped()?.display());
         }
-        Some(Part::Crates) => crates::package(arguments.verify)?,
+        Some(Part::Crates) => crates::package(arguments.verify, arguments.repository.as_deref())?,
         None => {
-            crates::package(arguments.verify)?;
+            crates::package(arguments.verify, arguments.repository.as_deref())?;
             programs::package(arguments.debug)?;
         }
     }
