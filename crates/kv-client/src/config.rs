@@ -13,8 +13,7 @@ pub(crate) const MAX_FRAME_BYTES: usize = 8 << 20;
 /// The most endpoints of a client.
 const MAX_ENDPOINTS: usize = 64;
 
-/// The endpoints, timeout and name of a client, as [`Client::connect`](crate::Client::connect) takes them. New code sets them with
-/// [`Client::builder`](crate::Client::builder).
+/// The endpoints, timeout and name of a client. [`Client::builder`](crate::Client::builder) sets them.
 #[derive(Clone, Debug)]
 pub struct ClientConfig {
     /// `HOST:PORT` of any nodes of one cluster. The client learns the leader from their responses. Reads with

@@ -33,20 +33,23 @@
 //! - **Memory is bounded.** At most [`MAX_IN_FLIGHT`] requests are in flight on a connection. Further requests wait, until
 //!   their deadline. A write waits for half of its timeout, and then fails as overloaded.
 //!
-//! # Modules
-//! Each module uses only those below it.
-//!
-//! | module | responsible for |
-//! |---|---|
-//! | `api/` | the public calls: keys, transactions, leases, locks, the cluster, users and backups |
-//! | `watch/` | watches, and the loop that resumes them at another node |
-//! | `builder`, `client` | creating a client; driving its calls over sockets |
-//! | `net/` | connections, TLS and logins |
-//! | `call/` | retries, sessions and routing, without I/O or a clock, so that the simulator runs the same code |
-//! | `config`, `error` | timeouts and limits; errors |
+//! The names in the modules can also be imported from the crate's root.
+
+// Each module uses only those below it.
+//
+// | module | responsible for |
+// |---|---|
+// | `api/` | the public calls: keys, transactions, leases, locks, the cluster, users and backups |
+// | `watch/` | watches, and the loop that resumes them at another node |
+// | `builder`, `client` | creating a client; driving its calls over sockets |
+// | `net/` | connections, TLS and logins |
+// | `call/` | retries, sessions and routing, without I/O or a clock, so that the simulator runs the same code |
+// | `config`, `error` | timeouts and limits; errors |
+
+// Rustdoc lists the methods of `Client` in the order of their modules.
+mod builder;
 
 mod api;
-mod builder;
 mod call;
 mod client;
 mod config;
@@ -54,37 +57,65 @@ mod error;
 mod net;
 mod watch;
 
-pub use api::backup::{Backup, BackupPiece};
-pub use api::cluster::status::{ClusterStatus, HashReport, NodeReport};
-pub use api::kv::{GetResponse, SetOptions};
-pub use api::lease::{Lease, LeaseDetails, Leases};
+pub use api::kv::SetOptions;
+pub use api::lease::Lease;
 pub use api::lock::Lock;
-pub use api::range::{Page, Range, ScanRequest};
-pub use api::txn::{OpResponse, TransactionResponse, TxnResponse};
-pub use api::{Detailed, WriteResponse};
 pub use builder::ClientBuilder;
 pub use client::Client;
-pub use config::{ClientConfig, MAX_IN_FLIGHT};
 pub use error::{Error, ErrorKind};
+pub use kv_store::api::Consistency;
+pub use kv_store::{Compare, Keys, Op, Revision, Txn};
 pub use net::credentials::Credentials;
 pub use net::tls::Tls;
-pub use watch::keys_watch::KeysWatch;
-pub use watch::request::{KeysNotice, KeysWatchRequest};
-pub use watch::stream::{StreamMessage, WatchId, WatchStream};
 
-// The types of the store that appear in calls, so that a program needs no other crate.
-pub use kv_store::api::{Consistency, LeaderChange, Leadership, MemberChange, Members, NodeStatus};
-pub use kv_store::auth::{
-    AuthStatus, Change, ChangeError, Directory, Password, PasswordError, Permission, RoleInfo, Token, UserInfo,
-};
-pub use kv_store::ops::{
-    Compare, Condition, Get, KeyChange, KeyValue, LeaseEnd, Op, OpResult, Page as OpPage, Put, PutLease, Txn,
-};
-pub use kv_store::{Comparison, Operation, OperationResult, Transaction};
-pub use kv_store::{
-    Details, Expiry, Item, Keys, LeaseChoice, LeaseId, LeaseInfo, LevelBlocker, LevelStatus, MemberAddresses,
-    NodeMemory, NodeStatistics, Refusal, Relation, Revision, StateHash, Test,
-};
+// Hidden so that the first page lists each name once, under its topic.
+#[doc(hidden)]
+pub use self::{cluster::*, keys::*, transactions::*, users::*, watches::*};
+
+/// The members and the status of a cluster, and its backups.
+pub mod cluster {
+    pub use kv_store::api::{LeaderChange, Leadership, MemberChange, Members, NodeStatus};
+    pub use kv_store::{Details, LevelBlocker, LevelStatus, MemberAddresses, NodeMemory, NodeStatistics, StateHash};
+
+    pub use crate::api::Detailed;
+    pub use crate::api::backup::{Backup, BackupPiece};
+    pub use crate::api::cluster::status::{ClusterStatus, HashReport, NodeReport};
+    pub use crate::config::{ClientConfig, MAX_IN_FLIGHT};
+}
+
+/// What reads, writes and leases return.
+pub mod keys {
+    pub use kv_store::{Expiry, Item, KeyValue, LeaseChoice, LeaseId, LeaseInfo, Refusal};
+
+    pub use crate::api::WriteResponse;
+    pub use crate::api::kv::GetResponse;
+    pub use crate::api::lease::{LeaseDetails, Leases};
+    pub use crate::api::range::{Page, Range, ScanRequest};
+}
+
+/// The parts and the results of a [`Txn`].
+pub mod transactions {
+    pub use kv_store::ops::{Condition, Get, OpResult, Page as OpPage, Put, PutLease};
+    pub use kv_store::{Comparison, Operation, OperationResult, Relation, Test, Transaction};
+
+    pub use crate::api::txn::{OpResponse, TransactionResponse, TxnResponse};
+}
+
+/// Users, roles and their permissions.
+pub mod users {
+    pub use kv_store::auth::{
+        AuthStatus, Change, ChangeError, Directory, Password, PasswordError, Permission, RoleInfo, Token, UserInfo,
+    };
+}
+
+/// Watches, and the changes that they deliver.
+pub mod watches {
+    pub use kv_store::ops::{KeyChange, LeaseEnd};
+
+    pub use crate::watch::keys_watch::KeysWatch;
+    pub use crate::watch::request::{KeysNotice, KeysWatchRequest};
+    pub use crate::watch::stream::{StreamMessage, WatchId, WatchStream};
+}
 
 /// What only raftd's own crates need. It may change in any release.
 pub mod internal {

@@ -6,7 +6,9 @@
 //!
 //! let mut store = Store::new();
 //! let first = store.put("color", "green")?;
-//! store.txn(Txn::if_all([Compare::value_is("color", "green")]).then([Op::set("color", "blue")]))?;
+//!
+//! let is_green = Compare::value_is("color", "green");
+//! store.txn(Txn::if_all([is_green]).then([Op::set("color", "blue")]))?;
 //!
 //! assert_eq!(store.get("color").unwrap(), "blue");
 //! assert_eq!(store.get_at("color", first)?.unwrap(), "green");

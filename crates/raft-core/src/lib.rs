@@ -1,16 +1,19 @@
 //! The Raft protocol as a function from inputs to effects.
 //!
 //! ```
-//! use raft_core::{Config, Configuration, DiskId, Effect, Incarnation, Input, Instant, Member, NodeId, Raft, Restored};
+//! use raft_core::*;
 //!
 //! let (id, disk) = (NodeId::new(1).unwrap(), DiskId(7));
-//! let initial = Configuration::of_voters([(id, Member { disk, address: String::new() })]);
+//! let member = Member { disk, address: String::new() };
+//! let initial = Configuration::of_voters([(id, member)]);
 //! let config = Config::new(id, disk, Incarnation(1), 42);
-//! let mut raft = Raft::new(config, Restored { initial, ..Restored::default() }, Instant(0)).unwrap();
+//! let restored = Restored { initial, ..Restored::default() };
+//! let mut raft = Raft::new(config, restored, Instant(0)).unwrap();
 //!
+//! // At its election timeout it votes for itself, which it must write first.
 //! let mut effects = Vec::new();
-//! raft.step(raft.next_wakeup(), Input::Tick, &mut effects); // the election timeout: it votes for itself
-//! assert!(effects.iter().any(|effect| matches!(effect, Effect::Write(_)))); // a vote is a write first
+//! raft.step(raft.next_wakeup(), Input::Tick, &mut effects);
+//! assert!(effects.iter().any(|effect| matches!(effect, Effect::Write(_))));
 //! ```
 //!
 //! [`Raft::step`] takes the time and one [`Input`], and appends [`Effect`]s: messages to send, writes for the disk,
@@ -34,28 +37,6 @@
 //!
 //! The names in the four modules can also be imported from the crate's root.
 //!
-//! # The dissertation and the code
-//!
-//! | § | topic | module |
-//! |---|---|---|
-//! | 3.3 | terms and roles | `raft::messages`, `role`, `shared::advance_term` |
-//! | 3.4, 3.6.1, 9.6 | elections, votes, PreVote | `election`, `tally` |
-//! | 3.4, 6.2 | heartbeats, CheckQuorum | `heartbeat` |
-//! | 3.5, 10.2.1 | AppendEntries on both sides, pipelining | `replication`, `progress`, `log` |
-//! | 3.6.2 | only entries of the leader's own term are committed by counting | `commit` |
-//! | 3.8 | persisted state before replies | `durability` |
-//! | 3.10 | leadership transfer | `transfer`, `disk_health`, `link_health` |
-//! | 4.1 | the configuration is the latest in the log | `membership` |
-//! | 4.2, 4.3 | membership changes by joint consensus, learners, removed servers | `membership_change`, `membership::joint` |
-//! | 5 | snapshots, log compaction | `snapshot`, `chunks`, `log` |
-//! | 6.4 | read index | `reads` |
-//! | 6.4.1 | read leases, granted by log entries | `lease` |
-//! | | two processes with the same ID | `links` |
-//! | | disks that lose entries | `recovery`, `lost_entries` |
-//! | | entries that are on disk only | `raft/eviction` |
-//! | | flow control | `flow` |
-//! | | the methods besides `step` that change the state | `raft/driver_calls` |
-//!
 //! # Deviations and limits
 //! - The log is in memory, from where the latest snapshot allows it to begin.
 //! - The driver authenticates servers: [`Input::Message`] has the sender's ID and disk. Servers outside this one's
@@ -64,6 +45,28 @@
 #![no_std]
 
 extern crate alloc;
+
+// The dissertation and the code:
+//
+// | § | topic | module |
+// |---|---|---|
+// | 3.3 | terms and roles | `raft::messages`, `role`, `shared::advance_term` |
+// | 3.4, 3.6.1, 9.6 | elections, votes, PreVote | `election`, `tally` |
+// | 3.4, 6.2 | heartbeats, CheckQuorum | `heartbeat` |
+// | 3.5, 10.2.1 | AppendEntries on both sides, pipelining | `replication`, `progress`, `log` |
+// | 3.6.2 | only entries of the leader's own term are committed by counting | `commit` |
+// | 3.8 | persisted state before replies | `durability` |
+// | 3.10 | leadership transfer | `transfer`, `disk_health`, `link_health` |
+// | 4.1 | the configuration is the latest in the log | `membership` |
+// | 4.2, 4.3 | membership changes by joint consensus, learners, removed servers | `membership_change`, `membership::joint` |
+// | 5 | snapshots, log compaction | `snapshot`, `chunks`, `log` |
+// | 6.4 | read index | `reads` |
+// | 6.4.1 | read leases, granted by log entries | `lease` |
+// | | two processes with the same ID | `links` |
+// | | disks that lose entries | `recovery`, `lost_entries` |
+// | | entries that are on disk only | `raft/eviction` |
+// | | flow control | `flow` |
+// | | the methods besides `step` that change the state | `raft/driver_calls` |
 
 // From the bottom up: a module uses others of its own group and of the groups above it, never in a circle.
 

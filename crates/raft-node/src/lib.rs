@@ -67,12 +67,11 @@
 //! section of Diego Ongaro's dissertation, *Consensus: Bridging Theory and Practice*.
 
 // The replica and the test cluster also compile for WebAssembly, which has no sockets, files or threads.
-#![cfg_attr(not(unix), allow(dead_code, unused_imports, reason = "the Unix parts use them"))]
+#![cfg_attr(not(unix), allow(dead_code, unused_imports, unreachable_pub, reason = "the Unix parts use them"))]
 
 mod api;
 mod io;
 mod machine;
-mod root_names;
 #[cfg(feature = "testing")]
 pub mod testing;
 
@@ -95,7 +94,7 @@ pub use raft_replica::messages::answer::Failure;
 pub use raft_replica::observe::metrics;
 // Hidden so that the first page lists each name once, under its topic.
 #[doc(hidden)]
-pub use root_names::*;
+pub use self::{backup::*, cluster::*, errors::*, machines::*, network::*, service::*};
 
 /// Backups, and new clusters from a backup or from the last surviving node.
 pub mod backup {

@@ -95,24 +95,43 @@ mod snapshot;
 mod storage;
 
 pub use disk::{Disk, DiskFile};
-pub use error::{Corruption, OpenError, SnapshotError, WriteError};
-pub use formation::Formation;
+pub use error::{OpenError, SnapshotError, WriteError};
 #[cfg(unix)]
-pub use fs_disk::{FsDisk, FsFile};
-pub use identity::Identity;
-pub use inspect::{Contents, Survey, Verified, VerifiedLog, feature_level, is_formed, owner, read_log, survey, verify};
-pub use log::batch::{MAX_BATCH_BYTES, MAX_ENTRY_BYTES};
-pub use log::fragment::LogFragment;
-pub use log::lookup::LogReader;
-pub use log::recovery::TornTail;
-pub use log::scrub::{ScrubOutcome, Scrubber};
-pub use log::writer::MIN_SEGMENT_BYTES;
-pub use mem_disk::{MemDisk, Unsynced};
-pub use options::{Options, RandomSource};
-pub use repair::discard_snapshot;
-pub use set_aside::set_aside;
-pub use snapshot::{MAX_SNAPSHOT_CHUNK_BYTES, SnapshotPiece, SnapshotPlace, SnapshotReader, SnapshotWriter, Snapshots};
+pub use fs_disk::FsDisk;
+pub use mem_disk::MemDisk;
+pub use options::Options;
+pub use snapshot::{SnapshotReader, SnapshotWriter, Snapshots};
 pub use storage::{Recovered, Storage};
+
+// Hidden so that the first page lists each name once, under its topic.
+#[doc(hidden)]
+pub use self::{details::*, mem_disk::Unsynced, tools::*};
+
+/// The limits, and the types in the fields and results of a [`Storage`]. These names are also in the crate's root.
+pub mod details {
+    pub use crate::error::Corruption;
+    pub use crate::formation::Formation;
+    #[cfg(unix)]
+    pub use crate::fs_disk::FsFile;
+    pub use crate::identity::Identity;
+    pub use crate::log::batch::{MAX_BATCH_BYTES, MAX_ENTRY_BYTES};
+    pub use crate::log::fragment::LogFragment;
+    pub use crate::log::lookup::LogReader;
+    pub use crate::log::recovery::TornTail;
+    pub use crate::log::writer::MIN_SEGMENT_BYTES;
+    pub use crate::options::RandomSource;
+    pub use crate::snapshot::{MAX_SNAPSHOT_CHUNK_BYTES, SnapshotPiece, SnapshotPlace};
+}
+
+/// Inspects, verifies and repairs a data directory. These names are also in the crate's root.
+pub mod tools {
+    pub use crate::inspect::{
+        Contents, Survey, Verified, VerifiedLog, feature_level, is_formed, owner, read_log, survey, verify,
+    };
+    pub use crate::log::scrub::{ScrubOutcome, Scrubber};
+    pub use crate::repair::discard_snapshot;
+    pub use crate::set_aside::set_aside;
+}
 
 /// The unit that a disk writes atomically. Larger physical sectors are multiples of it.
 const SECTOR_BYTES: usize = 512;

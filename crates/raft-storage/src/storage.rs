@@ -1,7 +1,9 @@
 //! The entry point: an open data directory, and the writes to it.
 
-mod file_check;
+// Rustdoc lists methods in the order of their modules.
 mod opening;
+
+mod file_check;
 
 use std::fmt;
 use std::io::ErrorKind;

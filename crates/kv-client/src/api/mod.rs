@@ -14,19 +14,22 @@
 //! | `users`, `backup` | users and roles; backups |
 //! | `send` | sending a read or a write, for all of the above |
 
+// Rustdoc lists the methods of `Client` in the order of their modules.
+pub(crate) mod kv;
+pub(crate) mod range;
+pub(crate) mod txn;
+
+pub(crate) mod lease;
+pub(crate) mod lock;
+
 pub(crate) mod backup;
 pub(crate) mod cluster;
 mod kept_lease;
-pub(crate) mod kv;
-pub(crate) mod lease;
-pub(crate) mod lock;
 pub(crate) mod pages;
-pub(crate) mod range;
 mod read_ahead;
 pub(crate) mod run;
 mod send;
 mod survey;
-pub(crate) mod txn;
 mod users;
 
 use kv_store::{Details, Revision};

@@ -1,4 +1,4 @@
-//! Requests, responses and log entries as bytes. Versions and disguises end here: a server sees only the decoded types.
+//! What only raftd's own crates need: requests, responses and log entries as bytes. A server sees only the decoded types.
 //!
 //! It is public for the other crates of this workspace, whose `match` over a request then needs no catch-all arm. What is public
 //! only here may change in any release.

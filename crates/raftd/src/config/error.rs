@@ -122,7 +122,7 @@ pub enum FileError {
         /// The line, from 1.
         line: usize,
     },
-    /// It is not valid TOML, repeats a key, or has a value of the wrong type for a key that [`Setting`] does not name.
+    /// It is not valid TOML, repeats a key, or has a value of the wrong type for a key that is no setting.
     #[error("{}:{line}: {message}, at \"{text}\"", .path.display())]
     Syntax {
         /// The file.

@@ -302,7 +302,7 @@ impl Executor {
         self.batches.proofs.round_trip()
     }
 
-    /// When [`Self::flush`] is due even without an event, on the monotonic clock.
+    /// When [`Self::work`] is due even without an event, on the monotonic clock.
     #[must_use]
     pub fn next_wakeup(&self) -> Option<Duration> {
         let server = &self.server;

@@ -138,7 +138,7 @@ impl<M: StateMachine, W> Replica<M, W> {
 
     /// The term in which this server leads, if its lease holds at `now`.
     ///
-    /// A lease read returned the latest state if this still returns the term of [`Replica::use_lease`] after the read,
+    /// A lease read returned the latest state if this still returns the term of `Access::use_lease` after the read,
     /// by a clock that is read again: the process may be suspended between any two steps.
     pub fn lease(&self, now: Instant) -> Option<Term> {
         let is_in_doubt = self.state_check.is_disputed() || self.rollback_check.is_silent();
