@@ -48,6 +48,8 @@ pub struct Storage<D: Disk> {
     tags_level: Option<u32>,
     /// After a failed write the on-disk state is unknown, so every later call fails.
     has_failed: bool,
+    /// What has used up the ballast, until that is reported.
+    space_error: Option<String>,
 }
 
 impl<D: Disk> fmt::Debug for Storage<D> {
@@ -114,6 +116,11 @@ impl<D: Disk> Storage<D> {
     #[must_use]
     pub const fn has_space(&self) -> bool {
         self.ballast.is_there()
+    }
+
+    /// Takes the error after which [`Storage::has_space`] became `false`. Its cause may be a quota or a limit of the process, not the disk.
+    pub const fn take_space_error(&mut self) -> Option<String> {
+        self.space_error.take()
     }
 
     /// Creates the ballast again, if there is space for it. Returns whether it exists.
@@ -339,7 +346,15 @@ impl<D: Disk> Storage<D> {
         self.guarded(|storage| {
             loop {
                 match change(storage) {
-                    Err(WriteError::NoSpace { .. }) if storage.free_space()? => {}
+                    Err(error @ WriteError::NoSpace { .. }) => {
+                        let had_space = storage.has_space();
+                        if !storage.free_space()? {
+                            return Err(error);
+                        }
+                        if had_space && !storage.has_space() {
+                            storage.space_error = Some(error.to_string());
+                        }
+                    }
                     // The new file was deleted before it had its name, so nothing has changed.
                     Err(WriteError::Io { action: "rename", source, .. }) if source.kind() == ErrorKind::NotFound => {}
                     outcome => return outcome,

@@ -46,7 +46,7 @@ fn writes_resume_when_the_log_can_open_files_again() {
     let mut script = cluster.ctl().with("--timeout", "1s").with_switch("--keep-going").script();
     assert_eq!(script.ask("set color green")["ok"], true);
     let before = cluster.node(1).limit_open_files(Some(0));
-    // The write that needs the next segment waits for it; later ones are rejected.
+    // The next segment is needed by a write, which then waits, or by the idle log. Later writes are rejected.
     eventually(|| script.ask("set color blue")["error"] == "no_space");
     assert_eq!(script.ask("get color")["ok"], true);
     cluster.node(1).limit_open_files(before);

@@ -155,6 +155,7 @@ impl<D: Disk> Storage<D> {
             recorded_commit,
             tags_level: None,
             has_failed: false,
+            space_error: None,
         };
 
         if is_log_void {

@@ -144,8 +144,8 @@ fn work<D: Disk>(
             }
             Wakeup::Closed => break,
         };
-        if let Some(error) = queue.take_space_error() {
-            logger.warn(Subject::Space, format!("{error}; writes are waiting for space"));
+        if let Some(error) = storage.take_space_error() {
+            logger.warn(Subject::Space, format!("{error}; the node treats that as a full disk"));
         }
         for done in done {
             // The jobs are done even if the loop has ended and takes no reports.

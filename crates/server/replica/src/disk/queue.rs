@@ -13,14 +13,12 @@ use crate::disk::jobs::{DiskCompletion, DiskJob};
 pub struct DiskQueue {
     waiting: VecDeque<DiskJob>,
     is_full: bool,
-    /// Why the disk became full, until the caller takes it.
-    space_error: Option<String>,
 }
 
 impl DiskQueue {
     /// Creates an empty queue for the disk of `storage`.
     pub const fn new<D: Disk>(storage: &Storage<D>) -> Self {
-        Self { waiting: VecDeque::new(), is_full: !storage.has_space(), space_error: None }
+        Self { waiting: VecDeque::new(), is_full: !storage.has_space() }
     }
 
     /// Whether the disk is full, as last reported. While it is, [`DiskQueue::retry`] must be called about once a
@@ -28,11 +26,6 @@ impl DiskQueue {
     #[must_use]
     pub const fn is_full(&self) -> bool {
         self.is_full
-    }
-
-    /// Takes the error that made jobs wait. The cause may be a quota or a limit of the process, not the disk.
-    pub const fn take_space_error(&mut self) -> Option<String> {
-        self.space_error.take()
     }
 
     /// How many jobs wait for space.
@@ -109,12 +102,7 @@ impl DiskQueue {
 
     fn work<D: Disk>(&mut self, storage: &mut Storage<D>, done: &mut Vec<DiskCompletion>) -> Result<(), WriteError> {
         match self.run_in_order(storage, done) {
-            Err(error @ WriteError::NoSpace { .. }) => {
-                if !self.is_full {
-                    self.space_error = Some(error.to_string());
-                }
-                self.compact(storage)
-            }
+            Err(WriteError::NoSpace { .. }) => self.compact(storage),
             outcome => outcome,
         }
     }
