@@ -42,17 +42,20 @@ impl Default for Store {
 }
 
 impl Store {
-    /// Creates an empty store, at time zero.
+    /// Creates an empty store, at time zero and at revision 1. As in etcd, the first change is revision 2.
     #[must_use]
     pub fn new() -> Self {
         let mut machine = KvStore::default();
         machine.raise_feature_level(LEVEL);
+
+        // The first operation moves a store to revision 1, even if it changes nothing.
+        machine.apply_without_session(Write::Op(Op::Txn(Txn::default())));
         Self(machine)
     }
 
     // --- keys ----------------------------------------------------------------------------------------------------
 
-    /// Sets `key` to `value`, without an expiry. Returns the revision of that change.
+    /// Sets `key` to `value`, and removes its expiry. Returns the revision of that change.
     ///
     /// # Errors
     /// If the key is empty, or the key or the value is too large.

@@ -19,7 +19,7 @@ const CHECKSUM_BYTES: usize = 8;
 
 /// Sends and receives snapshots for a driver that has each as bytes. It needs the feature `serde`.
 ///
-/// 1. Call [`WholeSnapshots::step`] in place of [`Raft::step`]. The effects then have no `SendSnapshot` and no `StoreChunk`.
+/// 1. Create it with `default`, and call [`WholeSnapshots::step`] in place of [`Raft::step`]. The effects then have no `SendSnapshot` and no `StoreChunk`.
 /// 2. [`offer`](WholeSnapshots::offer) each snapshot of your own, before `Input::SnapshotTaken`, and the stored one after a restart.
 /// 3. When `step` returns a leader's snapshot, store it durably, and step with `Input::SnapshotReceived`. If
 ///    `Effect::SnapshotInstalled` follows, restore your state machine from it.
@@ -31,10 +31,15 @@ pub struct WholeSnapshots {
     outgoing: BTreeMap<LogPosition, Bytes>,
     /// The chunks so far of a leader's snapshot.
     incoming: Vec<u8>,
+    /// The leader's snapshot that `step` has returned, until the driver confirms it.
+    received: Option<LogPosition>,
 }
 
 impl WholeSnapshots {
     /// Steps `raft`. Returns a leader's snapshot and its data, if the input has completed one.
+    ///
+    /// # Panics
+    /// If the latest snapshot of `raft` was not [offered](WholeSnapshots::offer), since no follower could get it.
     #[must_use = "a leader's snapshot must be stored, and confirmed with `Input::SnapshotReceived`"]
     pub fn step(
         &mut self,
@@ -43,6 +48,10 @@ impl WholeSnapshots {
         input: Input,
         effects: &mut Vec<Effect>,
     ) -> Option<(Snapshot, Bytes)> {
+        if matches!(input, Input::SnapshotReceived(_)) {
+            self.received = None;
+        }
+
         let mut received = None;
         let mut next = Some(input);
 
@@ -70,7 +79,10 @@ impl WholeSnapshots {
             }
         }
 
-        self.drop_unused(raft);
+        if let Some(latest) = raft.snapshot() {
+            assert!(self.outgoing.contains_key(&latest.last), "call `offer` for the snapshot at {}", latest.last);
+            self.drop_unused(raft, latest.last);
+        }
         received
     }
 
@@ -107,16 +119,16 @@ impl WholeSnapshots {
 
         let data = bytes.slice_ref(data);
         self.outgoing.entry(last).or_insert(bytes);
+        self.received = Some(last);
         Some((snapshot, data))
     }
 
-    /// A snapshot that is later than Raft's is being stored, and stays too.
-    fn drop_unused(&mut self, raft: &Raft) {
-        if self.outgoing.len() > 1
-            && let Some(latest) = raft.snapshot()
-        {
+    /// The snapshots that the driver may still be storing stay too: the received one, and those after the `latest`.
+    fn drop_unused(&mut self, raft: &Raft, latest: LogPosition) {
+        if self.outgoing.len() > 1 {
             let in_use = raft.snapshots_in_use();
-            self.outgoing.retain(|last, _| last.index > latest.last.index || in_use.contains(last));
+            self.outgoing
+                .retain(|last, _| last.index > latest.index || in_use.contains(last) || Some(*last) == self.received);
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Messages of any serde type between two programs, as frames on a TCP connection.
 
+use std::any::type_name;
 use std::io;
 
 use bytes::{Bytes, BytesMut};
@@ -18,7 +19,9 @@ const READ_BYTES: usize = 8 << 10;
 /// A connection for a protocol of your own. Both sides send messages, which arrive whole, in order, and with a verified checksum.
 ///
 /// Messages are encoded with postcard, which stores no names and no types. So receive the type that the other side has sent, such as
-/// one enum for requests and one for responses. There is no handshake, no encryption and no timeout: use `tokio::time::timeout`.
+/// one enum for requests and one for responses, without `#[serde(tag)]`, `untagged`, `flatten` or `skip_serializing_if`.
+///
+/// There is no handshake, no encryption and no timeout: use `tokio::time::timeout`.
 #[derive(Debug)]
 pub struct Channel {
     stream: TcpStream,
@@ -77,7 +80,10 @@ impl Channel {
             if let Some(frame) = frame {
                 return match postcard::take_from_bytes(&frame.header) {
                     Ok((message, [])) => Ok(Some(message)),
-                    Ok(_) | Err(_) => Err(invalid(format!("the message is no `{}`", std::any::type_name::<T>()))),
+                    Ok(_) => Err(invalid(format!("the message is longer than a `{}`", type_name::<T>()))),
+                    Err(error) => {
+                        Err(invalid(format!("cannot read a `{}` from the message: {error}", type_name::<T>())))
+                    }
                 };
             }
 
@@ -88,7 +94,7 @@ impl Channel {
         }
     }
 
-    /// Sets the size of the largest message in either direction. The default is 8 MiB.
+    /// Sets the size of the largest message in either direction, with its framing. The default is 8 MiB.
     #[must_use]
     pub fn with_limit(self, limit_bytes: usize) -> Self {
         Self { limit_bytes, ..self }

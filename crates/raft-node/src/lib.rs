@@ -44,8 +44,8 @@
 //! | small, in a format of your own | [`SmallMachine`] | [`Small`] | [`Handle::propose`] | [`Handle::read`] |
 //! | large, in memory | [`StateMachine`] | the machine itself | [`Handle::propose`] | [`Handle::read`] |
 //!
-//! Each must be deterministic: the same commands give the same replies and the same state on every node. [`testing`] checks that under
-//! simulated crashes and partitions.
+//! Each must be deterministic: the same commands give the same replies and the same state on every node. The module `testing`
+//! checks that under simulated crashes and partitions.
 //!
 //! # Run it
 //! | to | use |
@@ -56,7 +56,7 @@
 //! | run a job on the leader | [`Handle::while_leader`], [`Handle::leadership`] |
 //! | follow the changes of the state | [`Handle::applied`] |
 //! | add or remove a node | [`NodeConfig::joining`], [`Handle::change_membership`] |
-//! | upgrade one node at a time | [`FeatureLevels`], [`testing::check_upgrade`] |
+//! | upgrade one node at a time | [`FeatureLevels`], `testing::check_upgrade` |
 //! | survive the loss of most nodes | [`Handle::backup`], [`restore`], [`recover`] |
 //! | answer a health check | [`Metrics::trouble`](metrics::Metrics::trouble) |
 //! | see what a node does | [`Handle::status`], [`Handle::events`], [`Handle::metrics`], and a `tracing` subscriber |

@@ -71,7 +71,7 @@ impl Op {
         Self::Get(Get::all(Keys::Key(key.into())))
     }
 
-    /// Sets `key` to `value`, without a lease.
+    /// Sets `key` to `value`, and removes its expiry or lease. A [`Put`] with [`PutLease::Keep`] keeps that.
     #[must_use]
     pub fn set(key: impl Into<Bytes>, value: impl Into<Bytes>) -> Self {
         Self::Put(Put::new(key, value))

@@ -75,7 +75,7 @@ pub enum SnapshotError {
     /// A later version, or not a snapshot.
     #[error(
         "the snapshot has version {found}, this server reads versions up to {SNAPSHOT_VERSION}; upgrade this server, or take the \
-         snapshot from one of its own version"
+         snapshot from one of its own version, if these bytes are a snapshot at all"
     )]
     UnknownVersion {
         /// The version.

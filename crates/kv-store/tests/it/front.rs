@@ -10,6 +10,8 @@ const SECOND: Duration = Duration::from_secs(1);
 #[test]
 fn equal_writes_are_all_applied() {
     let mut store = Store::new();
+    store.run(Op::get("visits")).unwrap();
+    assert_eq!(store.revision(), Store::new().revision(), "a read is no change");
 
     for count in 1..=3 {
         assert_eq!(store.run(Op::increment("visits", 1)), Ok(vec![OpResult::Incremented(count)]));

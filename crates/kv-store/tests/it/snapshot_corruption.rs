@@ -455,7 +455,7 @@ fn errors_say_what_to_do() {
     assert_eq!(
         text(&sealed(vec![9])),
         "the snapshot has version 9, this server reads versions up to 6; upgrade this server, or take the snapshot from one of \
-         its own version"
+         its own version, if these bytes are a snapshot at all"
     );
     assert_eq!(text(&[1]), "the snapshot ends after 1 bytes, before its checksum; push the rest, or fetch it again");
     parts.histories[0].2[2][8] = 7;

@@ -68,6 +68,21 @@ fn a_snapshot_of_several_chunks_arrives_whole() {
 }
 
 #[test]
+#[should_panic(expected = "call `offer` for the snapshot at 5@1")]
+fn a_restart_without_an_offer_is_noticed_at_once() {
+    let (id, disk) = (NodeId::new(1).unwrap(), DiskId(1));
+    let configuration = Configuration::of_voters([(id, Member { disk, address: String::new() })]);
+    let hard_state = HardState { term: Term(1), ..HardState::default() };
+    let mut restored = Restored { initial: configuration.clone(), hard_state, ..Restored::default() };
+
+    let last = LogPosition { term: Term(1), index: LogIndex(5) };
+    restored.add_snapshot(Snapshot { last, stamp: ClusterTime(0), configuration, configuration_index: LogIndex(0) });
+    let mut raft = Raft::new(Config::new(id, disk, Incarnation(1), 1), restored, Instant(0)).unwrap();
+
+    _ = WholeSnapshots::default().step(&mut raft, Instant(0), Input::Tick, &mut Vec::new());
+}
+
+#[test]
 fn a_corrupt_snapshot_is_sent_again() {
     let mut chunks = 0;
     let (data, transfers) = catch_up(|chunk| {

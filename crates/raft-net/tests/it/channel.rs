@@ -24,7 +24,7 @@ async fn a_refused_message_leaves_the_connection_usable() {
     client.send(&"last").await.unwrap();
     drop(client);
 
-    assert_eq!(server.receive::<u8>().await.unwrap_err().to_string(), "the message is no `u8`");
+    assert_eq!(server.receive::<u8>().await.unwrap_err().to_string(), "the message is longer than a `u8`");
     assert_eq!(server.receive::<String>().await.unwrap().unwrap(), "last");
     assert_eq!(server.receive::<String>().await.unwrap(), None);
 }

@@ -106,4 +106,9 @@ async fn a_joining_node_names_the_leader_and_says_when_it_was_removed() {
         }
     };
     tokio::time::timeout(TIMEOUT, learned).await.unwrap();
+
+    assert_eq!(second.handle().read(TIMEOUT, |_| ()).await, Err(Failure::Removed));
+    let failure = second.handle().call(8, TIMEOUT).await.unwrap_err();
+    assert!(failure.to_string().contains("was removed") && !failure.maybe_applied(), "{failure}");
+    assert_eq!(second.handle().wait_for_leader().await, None);
 }

@@ -20,7 +20,7 @@ pub(crate) fn denied(denial: Denial) -> RequestError {
 #[must_use]
 pub fn request_error(failure: Failure) -> RequestError {
     let kind = match failure {
-        Failure::NoLeader => RequestErrorKind::NoLeader,
+        Failure::NoLeader | Failure::Removed => RequestErrorKind::NoLeader,
         Failure::NotLeader | Failure::LeaderChanged | Failure::Overwritten => RequestErrorKind::LeaderChanged,
         Failure::Timeout => RequestErrorKind::Timeout,
         Failure::Overloaded => RequestErrorKind::Overloaded,

@@ -29,6 +29,7 @@ pub(crate) fn loss<T: Serialize + DeserializeOwned>(command: &[u8], echo: &[u8])
 }
 
 /// The same for tests, where the order of a list counts too.
+#[cfg(feature = "testing")]
 pub(crate) fn loss_with_list_order<T: Serialize + DeserializeOwned>(
     command: &[u8],
     echo: &[u8],

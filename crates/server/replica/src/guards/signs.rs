@@ -95,7 +95,8 @@ impl Guard {
             | Failure::ChangeRefused(_)
             | Failure::NotMet { .. }
             | Failure::NotBegun
-            | Failure::CopyLost => None,
+            | Failure::CopyLost
+            | Failure::Removed => None,
         }
     }
 

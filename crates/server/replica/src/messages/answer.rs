@@ -137,6 +137,9 @@ pub enum Failure {
     /// The snapshot behind a copy of the state is gone or corrupt.
     #[error("the snapshot being copied was deleted or is corrupt; restart the copy, or use another node")]
     CopyLost,
+    /// This node was removed from the cluster. Nothing was done.
+    #[error("the node was removed from the cluster; use one of the members")]
+    Removed,
 }
 
 impl Failure {
@@ -158,7 +161,8 @@ impl Failure {
             | Self::ChangeRefused(_)
             | Self::NotMet { .. }
             | Self::NotBegun
-            | Self::CopyLost => false,
+            | Self::CopyLost
+            | Self::Removed => false,
         }
     }
 }

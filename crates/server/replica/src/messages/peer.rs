@@ -258,7 +258,7 @@ impl From<ForwardRefusal> for Failure {
 impl From<Failure> for ForwardRefusal {
     fn from(failure: Failure) -> Self {
         match failure {
-            Failure::NoLeader | Failure::NotLeader => Self::NotLeader,
+            Failure::NoLeader | Failure::NotLeader | Failure::Removed => Self::NotLeader,
             Failure::LeaderChanged => Self::LeaderChanged,
             Failure::Overwritten => Self::Overwritten,
             Failure::Timeout => Self::Timeout,
