@@ -62,7 +62,7 @@ impl Password {
             return Err(PasswordError::Encoding);
         }
 
-        let line = text.trim_end_matches(['\r', '\n']);
+        let line = text.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n']);
         if line.contains(['\r', '\n']) { Err(PasswordError::SeveralLines) } else { Self::new(line) }
     }
 

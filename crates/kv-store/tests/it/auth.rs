@@ -261,7 +261,7 @@ fn a_snapshot_with_impossible_users_is_rejected() {
 
 #[test]
 fn password_files_are_read_as_people_save_them_and_secrets_are_not_printed() {
-    for saved in ["p w ", "p w \n", "\u{feff}p w \r\n\r\n"] {
+    for saved in ["p w ", "p w \n", "\u{feff}\u{feff}p w ", "\u{feff}p w \r\n\r\n"] {
         assert_eq!(Password::read(saved.as_bytes()).unwrap().expose(), b"p w ");
     }
     assert_eq!(Password::read(&b"\xff\xfep\0\xe4\0\r\0\n\0"[..]).unwrap().expose(), "pä".as_bytes());

@@ -76,7 +76,10 @@ fn unwritable(path: &Path, error: io::Error) -> ToolError {
 }
 
 pub(super) fn read(path: &Path) -> Result<String, ToolError> {
-    fs::read_to_string(path).map_err(|error| unusable(path, error))
+    let bytes = fs::read(path).map_err(|error| unusable(path, error))?;
+
+    let (text, _, is_malformed) = encoding_rs::UTF_8.decode(&bytes);
+    if is_malformed { Err(unusable(path, "it is not text; save it as UTF-8")) } else { Ok(text.into_owned()) }
 }
 
 pub(super) fn parse<T, E: Display>(path: &Path, parse: impl Fn(&str) -> Result<T, E>) -> Result<T, ToolError> {

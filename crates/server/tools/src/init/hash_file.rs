@@ -17,7 +17,8 @@ pub(super) fn of(password: &Password) -> Result<String, ToolError> {
 
 /// Returns `None` for a file with any other content.
 pub fn parse(content: &[u8]) -> Option<PasswordHash> {
-    let block = pem::parse(content).ok().filter(|block| block.tag() == LABEL)?;
+    let (text, ..) = encoding_rs::UTF_8.decode(content);
+    let block = pem::parse(text.as_bytes()).ok().filter(|block| block.tag() == LABEL)?;
     postcard::from_bytes(block.contents()).ok()
 }
 
@@ -38,5 +39,11 @@ hEXqIQ==
         }
         let damaged = STORED.replace("hEXqIQ==\n", "");
         assert!(parse(damaged.as_bytes()).is_none() && Password::read(damaged.as_bytes()).is_err());
+    }
+
+    #[test]
+    fn utf_16_is_read_too() {
+        let saved = Vec::from_iter(format!("\u{feff}{STORED}").encode_utf16().flat_map(u16::to_le_bytes));
+        assert_eq!(parse(&saved), Some(parse(STORED.as_bytes()).unwrap()));
     }
 }
