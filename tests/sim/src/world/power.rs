@@ -99,7 +99,10 @@ impl World {
 
         let machine = KvMachine::new().supporting(FeatureLevels::up_to(self.node(node).supported_level));
         let directory = DataDir::open(&settings.node, disk, ids(3), machine, of_run.log_place)?;
-        KvServer::start(settings, directory, service, Randomness { seed, ids: ids(4) }, Instant(0))
+        let mut recovered =
+            KvServer::start(settings, directory, service, Randomness { seed, ids: ids(4) }, Instant(0))?;
+        recovered.server.check_invariants();
+        Ok(recovered)
     }
 
     fn begin_process(

@@ -1,6 +1,6 @@
 //! What must hold for a replica after each round of work. `raft-core` checks the invariants of the protocol itself.
 //!
-//! The server checks these in builds with debug assertions, which include the simulator and all tests. Each takes constant time.
+//! The server checks these in the simulator, and in builds with debug assertions, such as all tests. Each takes constant time.
 
 use super::Replica;
 use crate::machine::StateMachine;

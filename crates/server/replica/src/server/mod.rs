@@ -53,6 +53,7 @@ pub struct Server<M: StateMachine, S: Service<M>> {
     restores: u64,
     /// Whether the last round had no work, and nothing has happened since.
     is_settled: bool,
+    checks_invariants: bool,
     search: SearchState,
     life: Life,
 }
@@ -146,7 +147,7 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
 
         let mut work = self.make_batches(now);
         self.replica.finish_round(&mut work);
-        if cfg!(debug_assertions) {
+        if self.checks_invariants {
             self.replica.check_invariants(work.is_empty());
         }
 
@@ -255,6 +256,11 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
     /// What the service may ask, for a test that stands in for a part of it.
     pub const fn access(&mut self) -> Access<'_, M, S::Waiter> {
         Access::to(&mut self.replica)
+    }
+
+    /// Checks the invariants of the replica after each round, as a build with debug assertions does anyway.
+    pub const fn check_invariants(&mut self) {
+        self.checks_invariants = true;
     }
 
     /// The state machine, for a test that inspects it or plants a fault.

@@ -92,6 +92,7 @@ impl<M: StateMachine, S: Service<M>> Server<M, S> {
             reads: ReadQueue::default(),
             restores: 0,
             is_settled: false,
+            checks_invariants: cfg!(debug_assertions),
             search: if join.is_empty() { SearchState::Over } else { SearchState::Due(join) },
             life: Life::Running,
         };
