@@ -14,6 +14,8 @@ use crate::{execute, store};
 
 /// The version of the rules. It is fixed, so that a later release replays a program's log with the same results.
 const LEVEL: u32 = 8;
+/// 292 years, after which the longest TTL still fits into a stamp.
+const LATEST_TIME_NS: u64 = u64::MAX / 2;
 /// The history is limited by its size alone.
 const POLICY: Policy = Policy { history_bytes: DEFAULT_HISTORY_BYTES, quota_bytes: None };
 
@@ -135,11 +137,12 @@ impl Store {
     // --- time ----------------------------------------------------------------------------------------------------
 
     /// Tells the store the time, and deletes the keys that have expired by then. It reads no clock, so nothing expires without
-    /// this call. Any origin will do, such as 1970, if it stays the same across snapshots. An earlier time changes nothing.
+    /// this call. Any origin will do, such as 1970, if it stays the same across snapshots. An earlier time changes nothing,
+    /// and time stops 292 years after the origin.
     ///
     /// Call it before each write with a TTL, which counts from the time that the store knows.
     pub fn set_time(&mut self, now: Duration) {
-        self.0.advance_time(Stamp(now.as_nanos().try_into().unwrap_or(u64::MAX)));
+        self.0.advance_time(Stamp(now.as_nanos().min(LATEST_TIME_NS.into()) as u64));
         self.maintain();
     }
 

@@ -10,7 +10,6 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream, ToSocketAddrs};
 
 use crate::frame::{Frame, FrameKind};
-use crate::socket;
 
 const DEFAULT_LIMIT_BYTES: usize = 8 << 20;
 /// The least room for one read.
@@ -48,7 +47,8 @@ impl Channel {
     }
 
     fn new(stream: TcpStream) -> io::Result<Self> {
-        socket::set_options(&stream)?;
+        // The other options of raftd's sockets would end the connection of a receiver that pauses.
+        stream.set_nodelay(true)?;
         Ok(Self { stream, limit_bytes: DEFAULT_LIMIT_BYTES, received: BytesMut::new(), unsent: BytesMut::new() })
     }
 

@@ -104,3 +104,17 @@ fn an_operation_keeps_its_bytes() {
         assert_eq!(Op::decode(&bytes.slice(..length)), Err(Refusal::Unreadable));
     }
 }
+
+#[test]
+fn the_latest_time_leaves_a_working_store() {
+    let mut store = Store::new();
+    store.put_with_ttl("lock", "mine", 1_000_000 * SECOND).unwrap();
+
+    store.set_time(Duration::MAX);
+    for _ in 0..1_000 {
+        store.put("a", "1").unwrap();
+    }
+
+    assert_eq!(store.get("lock"), None);
+    assert_eq!(Store::from_snapshot(&store.snapshot()).unwrap(), store);
+}
