@@ -249,6 +249,53 @@ fn two_leaders_of_one_term_are_noticed_after_a_second_hint() {
     check_rejoins(&mut cluster, n(1));
 }
 
+/// The first history has fewer entries of the term than the hint names, so its leader continues after its own last one.
+#[test]
+fn two_leaders_of_one_term_are_noticed_before_entries_are_replaced() {
+    let mut cluster = Cluster::formed(5, 1);
+    let all = cluster.ids();
+    let (intact, rolled_back) = all.split_at(2);
+    all.iter().for_each(|id| kill(&mut cluster, *id));
+    let images = Vec::from_iter(rolled_back.iter().map(|id| cluster.server(*id).disk.copy()));
+
+    let mut terms = Vec::new();
+    for _ in 0..2 {
+        all.iter().for_each(|id| start(&mut cluster, *id));
+        assert!(cluster.run_until(|cluster| cluster.agreed_leader().is_some()));
+        cluster.write(3);
+        pass(&mut cluster, 1);
+
+        terms.push(cluster.replica(n(1)).raft().unwrap().term());
+        all.iter().for_each(|id| kill(&mut cluster, *id));
+    }
+
+    // The second leader of the first term reaches one follower, and commits nothing.
+    rolled_back.iter().zip(&images).for_each(|(id, image)| start_on(&mut cluster, *id, image));
+    let leader_of =
+        |cluster: &Cluster| rolled_back.iter().copied().find(|id| cluster.replica(*id).leader() == Some(*id));
+    assert!(cluster.step_until(|cluster| leader_of(cluster).is_some()));
+    let leader = leader_of(&cluster).unwrap();
+    let [follower, absent] = Vec::from_iter(rolled_back.iter().copied().filter(|id| *id != leader))[..] else {
+        unreachable!()
+    };
+    kill(&mut cluster, absent);
+
+    // Real clocks would not give both histories the same stamps either.
+    cluster.run_for(Duration::from_millis(7));
+
+    let log_end = |cluster: &Cluster| cluster.replica(follower).raft().unwrap().log().last_position();
+    let before = log_end(&cluster).index;
+    (0..20).for_each(|_| _ = cluster.propose(leader));
+    assert!(cluster.step_until(|cluster| log_end(cluster).index.0 > before.0 + 10));
+    assert_eq!(log_end(&cluster).term, terms[0]);
+
+    kill(&mut cluster, leader);
+    intact.iter().for_each(|id| start(&mut cluster, *id));
+
+    assert!(cluster.run_until(|cluster| cluster.logged(follower).contains("ALARM")));
+    assert!(cluster.logged(follower).contains("leads with entry"), "{}", cluster.logged(follower));
+}
+
 /// The next leader's first message has its no-op, which fits the end of both logs.
 #[test]
 fn two_histories_that_end_at_the_same_position_are_noticed() {

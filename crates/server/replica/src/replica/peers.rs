@@ -184,6 +184,12 @@ impl<M: StateMachine, W> Replica<M, W> {
         }
 
         self.rollback_check.note_message(&self.shared, from, &message);
+        if !self.rollback_check.is_silent()
+            && let Some(rejection) = self.fork_check.request_before_overwrite(&self.shared, &message)
+        {
+            return self.shared.send(from.id, PeerMessage::Raft(rejection));
+        }
+
         let PeerIdentity { id, disk, incarnation } = from;
         self.shared.step(Input::Message { from: id, disk, incarnation, message });
     }

@@ -119,6 +119,26 @@ impl ForkCheck {
         Some(Message { term, body: Body::AppendEntriesReply(AppendResult::Mismatch { prev, hint }) })
     }
 
+    /// The same for entries that would replace those of this server. A leader whose part of the hinted term is shorter continues
+    /// after an entry that it has not resent. If that one is in doubt, this rejection takes the place of handling `message`.
+    pub(in crate::replica) fn request_before_overwrite(
+        &mut self,
+        shared: &Shared,
+        message: &Message,
+    ) -> Option<Message> {
+        let Message { term, body: Body::AppendEntries { prev, ref entries, .. } } = *message else { return None };
+        if term != self.hinted_term || term <= self.matched_term {
+            return None;
+        }
+
+        let raft = shared.raft().filter(|raft| raft.term() == term)?;
+        let first = entries.first()?.position;
+        raft.log().position(first.index).filter(|own| *own != first)?;
+
+        let rejection = Message { term, body: Body::AppendEntriesReply(AppendResult::Mismatch { prev, hint: prev }) };
+        self.request_for_sample(shared, &rejection, || term)
+    }
+
     /// Whether this server had committed more before its start. A leader that names `index` as the end of its log then has another
     /// history, or its message is old.
     pub(in crate::replica) fn is_before_start(&self, index: LogIndex) -> bool {
