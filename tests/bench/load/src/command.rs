@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 
 use crate::closed_loop::{self, Data, Plan};
 use crate::etcd::Etcd;
+use crate::features::{self, Trial};
 use crate::floor::Echoes;
 use crate::http::Http;
 use crate::moments::{self, Served};
@@ -58,6 +59,10 @@ enum What {
     Offer(Offer),
     /// Enable users in a new raftd cluster with TLS, and let many clients log in at once
     Reconnect(Crowd),
+    /// List the features, each with the server that it is compared with
+    Features,
+    /// Use one feature of a new server, and measure its CPU time and peak memory
+    Feature(Trial),
     /// Write every key once
     Fill {
         #[command(flatten)]
@@ -131,6 +136,8 @@ async fn execute<T: Target>(what: What, endpoints: &[String], servers: &[Server]
         What::Run(plan) => json!(closed_loop::run::<T>(endpoints, plan, servers).await?),
         What::Offer(offer) => json!(open_loop::run::<T>(endpoints, offer).await?),
         What::Reconnect(crowd) => json!(crowd.run(endpoints).await?),
+        What::Features => features::list(),
+        What::Feature(trial) => trial.run(endpoints, servers, T::NAME == Raftd::NAME).await?,
         What::Fill { data, at_once } => closed_loop::fill::<T>(endpoints, data, at_once).await?.into(),
         What::Leader => json!({ "leader": moments::until_elected::<T>(endpoints).await? }),
         What::Gap { window_ms } => json!(moments::longest_gap::<T>(endpoints, Duration::from_millis(window_ms)).await?),

@@ -227,7 +227,7 @@ impl Watches {
     }
 }
 
-async fn connect(endpoint: &str) -> Result<Client> {
+pub(crate) async fn connect(endpoint: &str) -> Result<Client> {
     let stream = TcpStream::connect(endpoint).await.with_context(|| format!("cannot connect to {endpoint}"))?;
     stream.set_nodelay(true)?;
     Ok(Client::over(stream, endpoint, false).await?)
@@ -242,7 +242,7 @@ async fn put(node: &Client, key: Bytes, value: Bytes) -> Result<PutResponse> {
     Ok(node.call(Method::Put, &PutRequest { key, value, ..PutRequest::default() }).await?)
 }
 
-fn put_operation(key: Bytes, value: Bytes) -> RequestOp {
+pub(crate) fn put_operation(key: Bytes, value: Bytes) -> RequestOp {
     let put = PutRequest { key, value, ..PutRequest::default() };
     RequestOp { request_put: Some(Box::new(put)), ..RequestOp::default() }
 }

@@ -7,6 +7,7 @@
 //! | `command` | the command line |
 //! | `closed_loop` | measures throughput and latency with a fixed number of requests in flight |
 //! | `open_loop` | measures what becomes of writes that are sent at a fixed rate |
+//! | `features` | measures what a server spends on each of its features |
 //! | `reconnect` | measures many clients that log in at once |
 //! | `usage` | reads the CPU time, disk writes and memory of the servers |
 //! | `snapshots` | counts a server's snapshots, so that a window can span whole cycles |
@@ -18,6 +19,7 @@
 mod closed_loop;
 mod command;
 mod etcd;
+mod features;
 pub mod floor;
 mod http;
 mod moments;

@@ -21,6 +21,17 @@ pub(crate) struct Server {
     pub(crate) folder: PathBuf,
 }
 
+impl Server {
+    /// The CPU time of its present threads. Unlike that of the process, it is not rounded to 10 ms.
+    pub(crate) fn cpu_ns(&self) -> Result<u64> {
+        of_threads(format!("/proc/{}", self.pid).as_ref(), "", |thread| number_after(thread.join("schedstat"), ""))
+    }
+
+    pub(crate) fn peak_resident_bytes(&self) -> Result<u64> {
+        peak_resident_bytes(self.pid)
+    }
+}
+
 impl FromStr for Server {
     type Err = String;
 
