@@ -54,6 +54,7 @@ pub mod peer;
 mod platform;
 #[cfg(unix)]
 mod progress;
+mod read_size;
 #[cfg(unix)]
 mod resolver;
 #[cfg(unix)]
@@ -115,6 +116,7 @@ pub mod internal {
     pub use crate::handshake::Promises;
     #[cfg(unix)]
     pub use crate::pause_detector::PauseDetector;
+    pub use crate::read_size::ReadSize;
     #[cfg(unix)]
     pub use crate::stream::WeakSocket;
     pub use crate::workers::Workers;

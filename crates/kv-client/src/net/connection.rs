@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use kv_store::api::{RequestBody, RequestError, Response};
+use raft_net::internal::ReadSize;
 use raft_net::{Frame, FrameCodec, Socket, Stream, StreamConnection};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::sync::{Mutex, Semaphore, SemaphorePermit, mpsc, oneshot};
@@ -80,7 +81,9 @@ impl Connection {
         let (reading, writing) = tokio::io::split(parts.io);
         let in_flight = Arc::new(InFlight::default());
         let closer = CloseOnDrop(Arc::clone(&in_flight));
-        let reader = tokio::spawn(read_frames(reading, parts.read_buf, purpose, socket.clone(), round_trip, closer));
+        // The handshake's buffer is larger than an idle connection needs.
+        let buffer = BytesMut::from(&*parts.read_buf);
+        let reader = tokio::spawn(read_frames(reading, buffer, purpose, socket.clone(), round_trip, closer));
         let writer =
             tokio::spawn(write_requests(writing, socket.clone(), Arc::clone(&overhead_bytes), Arc::clone(&in_flight)));
         let tasks = [reader.abort_handle(), writer.abort_handle()];
@@ -337,7 +340,7 @@ async fn read_frames(
     let mut checks = interval_at(Instant::now() + CHECK_INTERVAL, CHECK_INTERVAL);
     checks.set_missed_tick_behavior(MissedTickBehavior::Delay);
 
-    let mut codec = FrameCodec::new(MAX_FRAME_BYTES);
+    let (mut codec, mut read_size) = (FrameCodec::new(MAX_FRAME_BYTES), ReadSize::default());
     let reason = loop {
         match codec.decode(&mut buffer) {
             Ok(Some(frame)) => match (in_flight.deliver(&frame), &purpose) {
@@ -363,6 +366,7 @@ async fn read_frames(
             tokio::task::yield_now().await;
         }
 
+        read_size.reserve(&mut buffer);
         let read = tokio::select! {
             biased;
             read = reading.read_buf(&mut buffer) => read,
@@ -379,7 +383,10 @@ async fn read_frames(
 
         match read {
             Ok(0) => break "the server closed the connection".to_owned(),
-            Ok(read_bytes) => in_flight.note_received(read_bytes),
+            Ok(read_bytes) => {
+                read_size.note(read_bytes);
+                in_flight.note_received(read_bytes);
+            }
             Err(error) => break format!("the connection broke: {error}"),
         }
     };

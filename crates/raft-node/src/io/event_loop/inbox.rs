@@ -70,7 +70,7 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
     }
 
     /// Takes the pending events, up to a limit.
-    pub(super) fn take_pending(&mut self, inbox: &mut Inbox<M, S>) -> Result<(), NodeError> {
+    pub(super) async fn take_pending(&mut self, inbox: &mut Inbox<M, S>) -> Result<(), NodeError> {
         self.take_minimum(inbox)?;
 
         let mut left = MAX_EVENTS_PER_ITERATION;
@@ -91,11 +91,14 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
             left -= 1;
         }
 
-        // One reading of the clock serves all: no connection runs meanwhile, so all have arrived before it.
-        let now = self.clock.now();
-        for _ in 0..left.min(MAX_CLIENT_EVENTS_PER_ITERATION) {
-            let Ok(report) = inbox.clients.try_recv() else { break };
-            self.handle_client_report(now, report);
+        if !inbox.clients.is_empty() {
+            let limit = MIN_EVENTS_PER_ITERATION + left.min(MAX_CLIENT_EVENTS_PER_ITERATION);
+            let mut reports = Vec::with_capacity(inbox.clients.len().min(limit));
+            inbox.clients.recv_many(&mut reports, limit).await;
+
+            // One reading of the clock serves all, since all have arrived before it.
+            let now = self.clock.now();
+            reports.into_iter().for_each(|report| self.handle_client_report(now, report));
         }
         Ok(())
     }
@@ -118,11 +121,6 @@ impl<M: StateMachine, S: Service<M>> EventLoop<M, S> {
         for _ in 0..MIN_EVENTS_PER_ITERATION {
             let Ok(request) = inbox.own.try_recv() else { break };
             self.serve_handle_request(request);
-        }
-
-        for _ in 0..MIN_EVENTS_PER_ITERATION {
-            let Ok(report) = inbox.clients.try_recv() else { break };
-            self.handle_client_report(self.clock.now(), report);
         }
         Ok(())
     }

@@ -25,6 +25,8 @@ use super::event::ClientReport;
 use super::frame_reader::{IDLE_AFTER, KEPT_BYTES, Reader};
 use crate::io::logging::Subject;
 
+/// The most requests that go to the loop together. Its queue holds many times that.
+const MAX_BATCH: usize = 32;
 /// The approximate size of one write.
 const WRITE_BYTES: usize = 64 << 10;
 /// How long a client may read nothing of what is written to it. Then it counts as gone.
@@ -73,13 +75,18 @@ pub(super) async fn serve(connection: StreamConnection, caller: Caller, context:
     }
 }
 
-/// Passes requests to the loop, as many at a time as there are permits.
+/// Passes requests to the loop, as many at a time as there are permits. Those that have arrived together go together.
 async fn read_requests(reader: &mut Reader, id: ConnectionId, permits: &Semaphore, context: &AcceptContext) {
-    while let Some(frame) = reader.next_frame(&"a client").await {
+    while let Some(first) = reader.next_frame(&"a client").await {
         let Ok(permit) = permits.acquire().await else { return };
         permit.forget();
-        if context.clients.send(ClientReport::Event(id, ClientEvent::Frame(frame))).await.is_err() {
-            return;
+        let room = permits.available_permits().min(MAX_BATCH - 1);
+        let further: Vec<Frame> = std::iter::from_fn(|| reader.arrived_frame(&"a client")).take(room).collect();
+        permits.forget_permits(further.len());
+
+        let Ok(places) = context.clients.reserve_many(1 + further.len()).await else { return };
+        for (place, frame) in places.zip(std::iter::once(first).chain(further)) {
+            place.send(ClientReport::Event(id, ClientEvent::Frame(frame)));
         }
     }
 }

@@ -110,7 +110,9 @@ async fn serve(arrival: Arrival, context: AcceptContext) {
         }
         Ok(response)
     };
-    let accepted = handshake.ended.run_until_cancelled(raft_net::accept_stream(stream, &limits, decide)).await;
+    // Boxed, like the service of a peer, so that the task of each client stays small.
+    let accepted =
+        handshake.ended.run_until_cancelled(Box::pin(raft_net::accept_stream(stream, &limits, decide))).await;
     drop(handshake);
 
     for event in events {
@@ -123,7 +125,7 @@ async fn serve(arrival: Arrival, context: AcceptContext) {
             Role::Client => {
                 context.serving.clone().track_future(client_connection::serve(connection, caller, &context)).await
             }
-            Role::Peer(peer) => peer_connection::serve(connection, &peer, &context).await,
+            Role::Peer(peer) => Box::pin(peer_connection::serve(connection, &peer, &context)).await,
             // The handshake was all the client wanted.
             Role::Inquiry => {}
         },
