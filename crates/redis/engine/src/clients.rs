@@ -23,7 +23,7 @@ mod tracking;
 mod waiters;
 mod watches;
 
-pub(crate) use self::channels::{Channels, Subscription};
+pub(crate) use self::channels::{Channels, Subscription, count_receivers};
 pub(crate) use self::client::{Client, Replies, Transaction};
 pub(crate) use self::incoming::{Incoming, request_bytes};
 pub(crate) use self::outbox::Clients;

@@ -104,7 +104,9 @@ impl Server {
                     self.has_published = true;
                     let mut messages = receivers
                         .unwrap_or_else(|| self.channels.messages(is_shard, &channel, &message, &self.db.time_limit));
-                    messages.retain(|(id, _)| self.check_subscriber(*id, &channel));
+                    for (_, receivers) in &mut messages {
+                        receivers.retain(|id| self.check_subscriber(*id, &channel));
+                    }
                     self.publish(&message, messages, allowance);
                 }
             }
@@ -135,11 +137,11 @@ impl Server {
     }
 
     /// A subscriber that may miss a message is disconnected, so that it knows.
-    fn publish(&mut self, text: &[u8], messages: Vec<(ClientId, Reply)>, allowance: &Allowance) {
+    fn publish(&mut self, text: &[u8], messages: Vec<(Reply, Vec<ClientId>)>, allowance: &Allowance) {
         let mut missing =
             if self.db.time_limit.is_exceeded() { self.channels.pattern_subscribers() } else { BTreeSet::new() };
         if self.open_bytes() > allowance.open_bytes {
-            missing.extend(messages.into_iter().map(|(id, _)| id));
+            missing.extend(messages.into_iter().flat_map(|(_, receivers)| receivers));
         } else {
             self.clients.send_messages(text, messages);
         }

@@ -35,6 +35,10 @@ const MIN_ROUND: Duration = Duration::from_millis(1);
 /// The work between two rounds grows with the number of clients that wait for a turn, so a round does too.
 const ROUND_PER_CLIENT: Duration = Duration::from_micros(50);
 const MAX_ROUND: Duration = Duration::from_millis(10);
+/// A client that only receives from a round, as a subscriber does, costs a write to its socket, which takes about this long. A round
+/// may take as long as its writes, or a burst of messages would leave in a packet for each message and subscriber.
+const ROUND_PER_RECEIVER: Duration = Duration::from_micros(20);
+const MAX_ROUND_FOR_RECEIVERS: Duration = Duration::from_millis(50);
 /// So many keys expire between two rounds of requests.
 const EXPIRIES_PER_FLUSH: usize = 1_000;
 /// Keys expire in the background at most this often, so that a stream of deadlines does not make an entry for each.
@@ -211,8 +215,12 @@ impl Executor {
             self.server.runnable.push_back(id);
         }
         self.server.activity.now = self.server.clock.monotonic();
-        let for_all_clients = ROUND_PER_CLIENT * self.server.runnable.len() as u32;
-        let end = self.server.activity.now + for_all_clients.clamp(MIN_ROUND, MAX_ROUND);
+        let (start, senders) = (self.server.activity.now, self.server.runnable.len());
+        let end = start + (ROUND_PER_CLIENT * senders as u32).clamp(MIN_ROUND, MAX_ROUND);
+        let end_for = |parcels: usize| {
+            start + MAX_ROUND_FOR_RECEIVERS.min(ROUND_PER_RECEIVER * parcels.saturating_sub(senders) as u32)
+        };
+
         while !self.is_log_behind() {
             // The writers that have waited go first, and alternate with the other clients so that reads go on.
             let gives_turn = self.has_turn_to_give();
@@ -226,7 +234,8 @@ impl Executor {
             } else if !gives_turn {
                 break;
             }
-            if self.server.activity.now >= end {
+            let now = self.server.activity.now;
+            if now >= end && now >= end_for(self.server.clients.open_parcels()) {
                 break;
             }
         }

@@ -30,7 +30,7 @@ pub(crate) use self::profiles::Profile;
 use self::unknown_commands::ReportedNames;
 use crate::activity::Activity;
 use crate::args::Args;
-use crate::clients::{Channels, Client, Clients, Close, Postponed, Waiters, Watches};
+use crate::clients::{Channels, Client, Clients, Close, Postponed, Waiters, Watches, count_receivers};
 use crate::closures::{Closures, Reason};
 use crate::command::{self, ADMIN, GROW, QUIET, READ, Run, SOURCES, Table, WRITE};
 use crate::counters::Counters;
@@ -326,9 +326,11 @@ impl Server {
     }
 
     /// Who receives a message on `channel`: the subscribers that have the right to.
-    pub(crate) fn messages(&self, is_shard: bool, channel: &Bytes, message: &Bytes) -> Vec<(ClientId, Reply)> {
+    pub(crate) fn messages(&self, is_shard: bool, channel: &Bytes, message: &Bytes) -> Vec<(Reply, Vec<ClientId>)> {
         let mut messages = self.channels.messages(is_shard, channel, message, &self.db.time_limit);
-        messages.retain(|(id, _)| self.clients.all.get(id).is_some_and(|client| may_receive(client, channel)));
+        for (_, receivers) in &mut messages {
+            receivers.retain(|id| self.clients.all.get(id).is_some_and(|client| may_receive(client, channel)));
+        }
         messages
     }
 
@@ -341,7 +343,8 @@ impl Server {
                 _ if self.addressed_messages > MAX_ADDRESSED_MESSAGES || self.db.time_limit.is_exceeded() => break,
                 Effect::Published { receivers: Some(_), .. } => break,
                 Effect::Published { is_shard, channel, message, receivers } => {
-                    self.addressed_messages += receivers.insert(self.messages(*is_shard, channel, message)).len();
+                    self.addressed_messages +=
+                        count_receivers(receivers.insert(self.messages(*is_shard, channel, message)));
                 }
                 Effect::Changed(_)
                 | Effect::Expired(_)

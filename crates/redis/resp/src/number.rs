@@ -55,7 +55,8 @@ pub fn format_double(value: f64) -> String {
         return value.to_string().to_lowercase();
     }
     if value.fract() == 0.0 && value.abs() <= (i64::MAX / 2) as f64 {
-        return format!("{value:.0}");
+        // As an integer, which takes a tenth of the time. That would lose the sign of a zero.
+        return if value == 0.0 { value.to_string() } else { (value as i64).to_string() };
     }
     let (sign, (digits, last)) = (if value < 0.0 { "-" } else { "" }, digits_of(value.abs()));
     let (exponent, places) = (last + digits.ilog10().cast_signed(), last.unsigned_abs() as usize);

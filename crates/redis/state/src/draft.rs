@@ -38,6 +38,8 @@ pub struct Draft {
     splits: Vec<usize>,
     /// How many pairs were deleted in this epoch.
     deleted_pairs: u64,
+    /// Counts the changes that may have moved ranks.
+    shape: u64,
     /// The effort since the last cut.
     effort: usize,
     /// The key of the latest label in the open batch; empty if there is none.
@@ -67,6 +69,7 @@ impl Draft {
             cuts: Vec::new(),
             splits: Vec::new(),
             deleted_pairs: 0,
+            shape: 0,
             effort: 0,
             label: Vec::new(),
             versions,
@@ -79,6 +82,12 @@ impl Draft {
     #[must_use]
     pub const fn tree(&self) -> &Tree {
         &self.tree
+    }
+
+    /// A number that stays the same for as long as each key keeps its rank.
+    #[must_use]
+    pub const fn shape(&self) -> u64 {
+        self.shape
     }
 
     /// Where the state will be when it has applied all sealed batches.
@@ -128,6 +137,7 @@ impl Draft {
             (change, is_new, effort) = (Change::between(key, old, value), false, effort + effort_of(key, old) - 1);
         });
         self.record(change, effort);
+        self.shape += u64::from(is_new);
         is_new
     }
 
@@ -151,6 +161,7 @@ impl Draft {
     /// Returns the effort. Dropping the garbage at once frees only what the open batch has added: the state shares all the rest.
     fn remove(&mut self, ranks: Range<usize>) -> usize {
         self.deleted_pairs += ranks.len() as u64;
+        self.shape += 1;
         self.tree.remove(ranks, &mut Garbage::default())
     }
 
@@ -226,6 +237,7 @@ impl Draft {
             self.changes.truncate(mark.size_bytes);
             self.cuts.truncate(mark.cuts);
             self.deleted_pairs = mark.deleted_pairs;
+            self.shape += 1;
             self.label.clear();
             (self.tree, self.effort) = (self.base.clone(), mark.effort);
             apply_all(&mut &*self.changes, &mut self.tree, &mut Garbage::default());

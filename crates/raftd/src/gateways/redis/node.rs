@@ -54,6 +54,7 @@ pub(super) struct RedisNode {
     has_lease_reads: bool,
     /// From the first lease read on.
     lease: OnceCell<Arc<RedisLease>>,
+    figures: process::Figures,
     /// When each cause of a failure was logged, for the recent ones.
     logged: RefCell<Vec<(Failure, Instant)>>,
 }
@@ -85,6 +86,7 @@ impl RedisNode {
             timers: config.timers(),
             has_lease_reads,
             lease: OnceCell::new(),
+            figures: process::Figures::default(),
             logged: RefCell::default(),
         }
     }
@@ -238,7 +240,7 @@ impl Node for RedisNode {
     }
 
     fn process(&self) -> Option<Process> {
-        process::figures()
+        self.figures.read()
     }
 
     fn user(&self, caller: &Caller) -> Arc<dyn User> {

@@ -94,23 +94,30 @@ impl Channels {
         self.names(Subscription::Pattern).flat_map(|pattern| self.subscribers(Subscription::Pattern, pattern)).collect()
     }
 
-    /// Who receives a message on `channel`, and in what form. A client receives it once for each subscription that matches.
+    /// The forms of a message on `channel`, each with its receivers. A client receives it once for each subscription that matches.
     pub(crate) fn messages(
         &self,
         is_shard: bool,
         channel: &Bytes,
         message: &Bytes,
         time_limit: &TimeLimit,
-    ) -> Vec<(ClientId, Reply)> {
+    ) -> Vec<(Reply, Vec<ClientId>)> {
         let (kind, word) =
             if is_shard { (Subscription::Shard, "smessage") } else { (Subscription::Channel, "message") };
-        let plain = || Reply::Push(vec![word.into(), channel.into(), message.into()]);
-        let mut messages: Vec<_> = self.subscribers(kind, channel).map(|client| (client, plain())).collect();
+        let subscribers = Vec::from_iter(self.subscribers(kind, channel));
+        let plain = (!subscribers.is_empty())
+            .then(|| (Reply::Push(vec![word.into(), channel.into(), message.into()]), subscribers));
+
         let patterns = self.names(Subscription::Pattern).take_while(|_| !is_shard);
-        for pattern in patterns.filter(|pattern| glob::matches(pattern, channel, time_limit)) {
-            let matched = || Reply::Push(vec!["pmessage".into(), pattern.into(), channel.into(), message.into()]);
-            messages.extend(self.subscribers(Subscription::Pattern, pattern).map(|client| (client, matched())));
-        }
-        messages
+        let matched = patterns.filter(|pattern| glob::matches(pattern, channel, time_limit)).map(|pattern| {
+            let form = Reply::Push(vec!["pmessage".into(), pattern.into(), channel.into(), message.into()]);
+            (form, self.subscribers(Subscription::Pattern, pattern).collect())
+        });
+        plain.into_iter().chain(matched).collect()
     }
+}
+
+/// How often the forms of a message are sent.
+pub(crate) fn count_receivers(messages: &[(Reply, Vec<ClientId>)]) -> usize {
+    messages.iter().map(|(_, receivers)| receivers.len()).sum()
 }

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use redis_resp::{Protocol, Reply};
 use redis_state::Excerpt;
 
+use super::channels::count_receivers;
 use super::client::{Client, Replies};
 use super::outgoing::Pace;
 use super::parcel::{Close, Dispatch, Parcel};
@@ -139,24 +140,40 @@ impl Clients {
     }
 
     /// Sends a published message to its receivers. Each form of it has `text` as its last item.
-    pub(crate) fn send_messages(&mut self, text: &[u8], messages: Vec<(ClientId, Reply)>) {
-        let is_shared = text.len() >= MIN_SHARED_BYTES && messages.len() > 1;
+    pub(crate) fn send_messages(&mut self, text: &[u8], messages: Vec<(Reply, Vec<ClientId>)>) {
+        let is_shared = text.len() >= MIN_SHARED_BYTES && count_receivers(&messages) > 1;
         let shared = is_shared.then(|| Bytes::copy_from_slice(text));
         let before = self.uncommitted_bytes;
-        for (id, message) in messages {
+        for (message, receivers) in messages {
             match (message, &shared) {
                 (Reply::Push(mut items), Some(text)) => {
                     items.pop();
-                    self.write(id, Dependency::Everything, |output, protocol| {
-                        output.push_shared(&items, text, protocol)
-                    });
+                    for id in receivers {
+                        self.write(id, Dependency::Everything, |output, protocol| {
+                            output.push_shared(&items, text, protocol)
+                        });
+                    }
                 }
-                (message, _) => self.send(id, message.into()),
+                (message, _) => self.send_copies(&message, receivers),
             }
         }
         self.copied_message_bytes += self.uncommitted_bytes - before;
         self.shared_bytes += shared.as_ref().map_or(0, Bytes::len);
         self.shared.extend(shared);
+    }
+
+    /// Encodes a message once for each version of the protocol.
+    fn send_copies(&mut self, message: &Reply, receivers: Vec<ClientId>) {
+        let (mut in_resp2, mut in_resp3) = (Vec::new(), Vec::new());
+        for id in receivers {
+            self.write(id, Dependency::Everything, |output, protocol| {
+                let encoded = if protocol == Protocol::Resp2 { &mut in_resp2 } else { &mut in_resp3 };
+                if encoded.is_empty() {
+                    message.encode(protocol, encoded);
+                }
+                output.push_encoded(encoded);
+            });
+        }
     }
 
     fn write(&mut self, id: ClientId, dependency: Dependency, write: impl FnOnce(&mut Output, Protocol)) {
@@ -177,6 +194,11 @@ impl Clients {
 
     pub(crate) const fn open_bytes(&self) -> usize {
         self.open_bytes
+    }
+
+    /// How many clients get something from this round.
+    pub(crate) fn open_parcels(&self) -> usize {
+        self.open.len()
     }
 
     /// Takes the parcels of the round, each with the mark that it must wait for.

@@ -135,12 +135,27 @@ fn bitpos(db: &mut Db, args: &mut Args<'_>) -> Result {
     let bits = bits_between(string, first, last.unwrap_or(-1), unit_bits);
     let (before, bytes, _) = split(bits.clone());
     let without_bit = if bit { 0 } else { u8::MAX };
-    let skipped_bytes = string.pieces(bytes).flatten().take_while(|byte| **byte == without_bit).count();
+    let mut skipped_bytes = 0;
+    for piece in string.pieces(bytes) {
+        let equal_bytes = count_leading(piece, without_bit);
+        skipped_bytes += equal_bytes;
+        if equal_bytes < piece.len() {
+            break;
+        }
+    }
     let rest = before.end + skipped_bytes * 8..bits.end;
     let found = before.chain(rest).find(|offset| stored_bit_at(string, *offset) == bit);
     // A range without an end includes the zeros that follow the string.
     let beyond = (!bit && last.is_none() && !bits.is_empty()).then_some(bits.end);
     Ok(found.or(beyond).map_or(Reply::Integer(-1), Reply::from))
+}
+
+/// How many bytes at the start are `byte`.
+fn count_leading(bytes: &[u8], byte: u8) -> usize {
+    const STEP_BYTES: usize = 32;
+    let steps = bytes.as_chunks().0.iter().take_while(|step| **step == [byte; STEP_BYTES]).count();
+    let (passed, rest) = bytes.split_at(steps * STEP_BYTES);
+    passed.len() + rest.iter().take_while(|other| **other == byte).count()
 }
 
 // --- BITOP -------------------------------------------------------------------------------------------------------
@@ -170,16 +185,20 @@ fn bitop(db: &mut Db, args: &mut Args<'_>) -> Result {
     }
     let mut result = vec![if matches!(operator, Operator::And | Operator::Not) { u8::MAX } else { 0 }; size_bytes];
     for (key, is_odd) in is_odd {
-        let source = db.string(key)?.unwrap_or_default().read_all();
-        let pairs = result.iter_mut().zip(source.iter());
-        match operator {
-            Operator::And => {
-                pairs.for_each(|(byte, other)| *byte &= other);
-                result.truncate(source.len());
+        let source = db.string(key)?.unwrap_or_default();
+        if operator == Operator::And {
+            result.truncate(source.len());
+        }
+
+        let mut rest = &mut *result;
+        for piece in source.pieces(0..rest.len()) {
+            let pairs = rest.split_off_mut(..piece.len()).unwrap_or_default().iter_mut().zip(piece);
+            match operator {
+                Operator::And => pairs.for_each(|(byte, other)| *byte &= other),
+                Operator::Or => pairs.for_each(|(byte, other)| *byte |= other),
+                Operator::Xor | Operator::Not if is_odd => pairs.for_each(|(byte, other)| *byte ^= other),
+                Operator::Xor | Operator::Not => {}
             }
-            Operator::Or => pairs.for_each(|(byte, other)| *byte |= other),
-            Operator::Xor | Operator::Not if is_odd => pairs.for_each(|(byte, other)| *byte ^= other),
-            Operator::Xor | Operator::Not => {}
         }
     }
     result.resize(size_bytes, 0);

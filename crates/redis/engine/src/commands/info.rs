@@ -49,11 +49,16 @@ fn info(server: &mut Server, args: &mut Args<'_>) -> Result {
     let (wants_all, wants_default) = (has("all") || has("everything"), wanted.is_empty() || has("default"));
     let is_wanted = |(title, _): &Section| wants_all || has(title) || (wants_default && *title != "Commandstats");
     let all = if server.mode == Mode::Sentinel { OF_SENTINEL } else { SECTIONS };
-    let sections = all.iter().copied().filter(is_wanted).map(|(title, fields)| {
-        let lines = fields(server).into_iter().flat_map(|(name, value)| [name, format!(":{value}\r\n").into()]);
-        format!("# {title}\r\n").into_bytes().into_iter().chain(lines.flatten()).collect()
-    });
-    Ok(Reply::text(sections.collect::<Vec<Vec<u8>>>().join(&b"\r\n"[..])))
+
+    let mut text = Vec::new();
+    for (title, fields) in all.iter().copied().filter(is_wanted) {
+        let gap = if text.is_empty() { "" } else { "\r\n" };
+        [gap, "# ", title, "\r\n"].iter().for_each(|part| text.extend_from_slice(part.as_bytes()));
+        for (name, value) in fields(server) {
+            [&*name, b":", value.as_bytes(), b"\r\n"].iter().for_each(|part| text.extend_from_slice(part));
+        }
+    }
+    Ok(Reply::text(text))
 }
 
 /// A figure that the system does not provide is left out, since a zero would be false.
@@ -220,9 +225,12 @@ fn errors(server: &mut Server) -> Fields {
 
 fn keyspace(server: &mut Server) -> Fields {
     let line = |db: &mut Db| {
-        let (database, keys, expires) = (db.database, db.key_count(), db.deadline_count());
-        let counts = format!("keys={keys},expires={expires},avg_ttl=0,subexpiry={}", db.expiring_hash_count());
-        (keys > 0).then(|| (format!("db{database}").into(), counts))
+        let keys = Some(db.key_count()).filter(|keys| *keys > 0)?;
+        let (expires, subexpiry) = (db.deadline_count(), db.expiring_hash_count());
+        Some((
+            format!("db{}", db.database).into(),
+            format!("keys={keys},expires={expires},avg_ttl=0,subexpiry={subexpiry}"),
+        ))
     };
     (0..DATABASES).filter_map(|database| server.db.in_database(database, line)).collect()
 }

@@ -6,6 +6,7 @@ use redis_resp::Reply;
 use super::introspection::help;
 use crate::args::Args;
 use crate::clients::Subscription::{self, Channel, Pattern, Shard};
+use crate::clients::count_receivers;
 use crate::command::{NO_KEYS, NO_SCRIPT, SUBSCRIBER, server};
 use crate::environment::Right;
 use crate::error::{Error, Result};
@@ -78,7 +79,7 @@ fn unsubscribe(server: &mut Server, args: &mut Args<'_>, kind: Subscription) -> 
 fn publish(server: &mut Server, args: &mut Args<'_>, is_shard: bool) -> Result {
     let (channel, message) = (args.bytes()?.clone(), args.bytes()?.clone());
     check(server, Right::Write(&channel_in_roles(&channel)))?;
-    let receivers = server.messages(is_shard, &channel, &message).len();
+    let receivers = count_receivers(&server.messages(is_shard, &channel, &message));
     server.db.publish(is_shard, channel, message);
     Ok(receivers.into())
 }

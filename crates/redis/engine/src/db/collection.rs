@@ -86,8 +86,8 @@ impl Db {
 
     /// The number of elements below `element`.
     pub(crate) fn rank(&self, collection: &Collection, element: &[u8]) -> usize {
-        let rank = |element| self.key_in(collection, element).map_or(0, |key| self.tree().rank(&key));
-        rank(element) - rank(&[])
+        let Some(number) = collection.number else { return 0 };
+        self.tree().rank(&number.key(self.database, element)) - self.elements(number).start
     }
 
     /// The elements that have these ranks, with their values. Ranks beyond the last are ignored.

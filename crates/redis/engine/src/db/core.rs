@@ -1,5 +1,6 @@
 //! The state of [`Db`], and what makes a command all or nothing.
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::rc::Rc;
@@ -28,6 +29,9 @@ pub(crate) const NOTIFICATIONS: &str = "notify-keyspace-events";
 
 /// What an effect takes beside the bytes of its names, with their allocations.
 const EFFECT_BYTES: usize = size_of::<Effect>() + 48;
+
+/// A [shape](Draft::shape) of the map, a database, and the number of a collection.
+type CollectionAt = (u64, u8, Number);
 
 #[derive(Debug)]
 pub(crate) struct Db {
@@ -76,6 +80,8 @@ pub(crate) struct Db {
     /// Counts the size of all messages and of the names of changed keys. They wait in memory for the end of their request, like its
     /// changes.
     effect_bytes: usize,
+    /// The ranks of the collection that was last looked up. A command needs them for nearly each step.
+    pub(super) last_elements: RefCell<Option<(CollectionAt, Range<usize>)>>,
     /// The highest number that a collection has had.
     last_number: Number,
     classes: Classes,
@@ -112,6 +118,7 @@ impl Db {
         });
         let mut db = Self {
             last_number: last_number.max().unwrap_or_default(),
+            last_elements: RefCell::default(),
             may_have_field_deadlines: field_deadlines::exist_in(draft.tree()),
             draft,
             last_writes: LastWrites::new(),

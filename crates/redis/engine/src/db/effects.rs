@@ -38,8 +38,8 @@ pub(crate) enum Effect {
         is_shard: bool,
         channel: Bytes,
         message: Bytes,
-        /// Who receives it, and in what form, if that was fixed before the request's end.
-        receivers: Option<Vec<(ClientId, Reply)>>,
+        /// Its forms with their receivers, if those were fixed before the request's end.
+        receivers: Option<Vec<(Reply, Vec<ClientId>)>>,
     },
 }
 

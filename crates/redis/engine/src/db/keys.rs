@@ -153,8 +153,13 @@ impl Db {
 
     /// The ranks of a collection's elements in the map.
     pub(super) fn elements(&self, number: Number) -> Range<usize> {
+        let wanted = (self.draft.shape(), self.database, number);
         let start = |number: Number| self.tree().rank(&number.key(self.database, &[]));
-        start(number)..start(Number(number.0 + 1))
+        let known = self.last_elements.take().filter(|(of, _)| *of == wanted);
+        let ranks = known.map_or_else(|| start(number)..start(Number(number.0 + 1)), |(_, ranks)| ranks);
+
+        self.last_elements.replace(Some((wanted, ranks.clone())));
+        ranks
     }
 
     /// Gives the key that has this head another name, in place of whatever that has.

@@ -5,6 +5,7 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::Server;
+use crate::clients::count_receivers;
 use crate::db::{CommandMark, Wait};
 use crate::dependency::Dependency;
 use crate::sessions::{Blocked, Edit};
@@ -43,7 +44,7 @@ impl Server {
 
         let client = self.client();
         let is_in_doubt = client.trail.as_ref().is_some_and(|trail| client.incoming.request_end <= trail.doubted_bytes);
-        let has_receivers = |(is_shard, channel)| !self.messages(is_shard, channel, &Bytes::new()).is_empty();
+        let has_receivers = |(is_shard, channel)| count_receivers(&self.messages(is_shard, channel, &Bytes::new())) > 0;
         is_in_doubt && self.db.channels_since(mark).any(has_receivers)
     }
 

@@ -1,10 +1,12 @@
 //! No request keeps the executor from its other clients for long. The clock of these tests moves on at each reading.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use redis_engine::{ClientEvent, ClientId, Event};
+use redis_engine::{Anybody, ClientEvent, ClientId, Event, Peer};
 
 use crate::commits::Node;
+use crate::support::lines;
 
 const UNDONE: &str = "-ERR the request exceeded 30 seconds and was undone; split it, or simplify its patterns";
 const SCRIPT_UNDONE: &str = "-ERR the script exceeded 5 seconds, and its writes were undone; split its work";
@@ -101,6 +103,26 @@ fn other_clients_get_their_turn_within_a_pipeline_of_slow_requests() {
     node.send(0, "INCR n; INCR n; INCR n");
     assert_eq!(ask(node, 1, "INCR n"), ":2");
     assert_eq!(node.take(0), ":1 :3 :4");
+}
+
+/// Each round costs a packet for each subscriber, which takes longer than many messages do.
+#[test]
+fn a_round_takes_a_whole_burst_of_messages_only_if_many_clients_receive_them() {
+    for (subscribers, is_one_round) in [(2, false), (1_000, true)] {
+        let Node { mut executor, clock, .. } = Node::new();
+        let input = |id, requests: &str| Event::Client(ClientId(id), ClientEvent::Input(lines(requests)[..].into()));
+        for id in 2..2 + subscribers {
+            let peer = Peer { address: ([127, 0, 0, 1], 1).into(), user: Arc::new(Anybody) };
+            executor.step(Event::Client(ClientId(id), ClientEvent::opened(peer, None)));
+            executor.step(input(id, "SUBSCRIBE news"));
+        }
+        executor.work();
+
+        clock.step.set(Duration::from_micros(20));
+        executor.step(input(0, &["PUBLISH news hello"; 100].join("; ")));
+        executor.work();
+        assert_eq!(executor.statistics().commands == subscribers + 100, is_one_round, "{subscribers} subscribers");
+    }
 }
 
 /// At this pace each round takes one step, so some end between two clients.
