@@ -276,6 +276,25 @@ async fn nested_transactions_have_thousands_of_operations() {
     .await;
 }
 
+/// The values are more than one round of sorting holds, and some are larger than a page.
+#[tokio::test]
+async fn many_megabytes_are_sorted_by_value() {
+    run(&[(400, Grpc)], async |pair, keys| {
+        let letters = Bytes::from(noise(200_000));
+        for number in 0..keys {
+            pair.put(put_of(key(number), letters.slice(number * 300..))).await.unwrap();
+        }
+
+        let by_value = RangeRequest { sort_target: sort_target::VALUE, ..read_prefix() };
+        for (sort_order, limit, keys_only) in
+            [(sort_order::ASCEND, 0, false), (sort_order::ASCEND, 0, true), (sort_order::DESCEND, 350, true)]
+        {
+            pair.range(RangeRequest { sort_order, limit, keys_only, ..by_value.clone() }).await.unwrap();
+        }
+    })
+    .await;
+}
+
 #[tokio::test]
 async fn values_fill_a_whole_request() {
     // Twelve values make a revision of 18 MiB.

@@ -8,12 +8,14 @@
 //! |---|---|
 //! | this one | whether a read is short, and what a long one measures and sends |
 //! | `pass` | the keys of one pass, filtered, sorted and limited |
+//! | `round` | which keys of a sorted read are in memory |
 //! | `long` | where the long reads go in the encoded response |
 //! | `remainders` | the count of a page, from that of the page before |
 
 pub(crate) mod long;
 mod pass;
 pub(crate) mod remainders;
+mod round;
 
 use std::sync::Arc;
 
@@ -107,7 +109,11 @@ async fn read(
     room_bytes: &mut usize,
     account: &Arc<Account>,
 ) -> Result<Found, Failure> {
-    let mut pass = Pass::new(pages, keys, selection.clone(), account.charge());
+    // A size needs no order, and a short read is sorted here.
+    let unsorted = selection.unsorted();
+    let needs_sorting = unsorted.is_some();
+    let mut pass = Pass::new(pages, keys, unsorted.unwrap_or_else(|| selection.clone()), account.charge());
+
     let mut collected = Vec::new();
     let mut collected_bytes = 0;
     let mut charge = account.charge();
@@ -123,6 +129,11 @@ async fn read(
             collected.extend(batch);
         }
     }
+
+    if is_short && needs_sorting {
+        collected.sort_by_cached_key(|listed| selection.rank(&listed.item));
+    }
+    selection.strip(&mut collected);
     if is_short {
         *room_bytes -= collected_bytes;
         let kvs = collected.into_iter().map(|listed| key_value(listed.item)).collect();
@@ -130,7 +141,7 @@ async fn read(
     }
 
     drop(charge);
-    let (size_bytes, last_key) = Box::pin(measure_all(&mut pass, collected)).await?;
+    let (size_bytes, last_key) = Box::pin(measure_all(&mut pass, collected, selection)).await?;
     let summary = pass.summary();
     let measured = pages.first().ok_or(errors::FOREIGN_RESULTS)?.again([], selection.wanted());
     let long = LongRead { measured, keys: keys.clone(), selection: selection.clone(), size_bytes, last_key };
@@ -138,15 +149,20 @@ async fn read(
 }
 
 /// Ends a pass that has returned `collected` so far. Returns the size of all its keys in protobuf, and the last key.
-async fn measure_all(pass: &mut Pass<'_>, collected: Vec<ListedItem>) -> Result<(usize, Option<Bytes>), Failure> {
+async fn measure_all(
+    pass: &mut Pass<'_>,
+    collected: Vec<ListedItem>,
+    selection: &Selection,
+) -> Result<(usize, Option<Bytes>), Failure> {
     // A copy, because the key would keep its whole page in memory.
     let last_of = |batch: &[ListedItem]| batch.last().map(|listed| Bytes::copy_from_slice(&listed.item.key));
-    let begins_again = pass.measure_the_rest();
-    let mut size_bytes = if begins_again { 0 } else { measured(&collected) };
+    pass.measure_the_rest();
+    let mut size_bytes = measured(&collected);
     let mut last_key = last_of(&collected);
     drop(collected);
 
-    while let Some(batch) = pass.next().await? {
+    while let Some(mut batch) = pass.next().await? {
+        selection.strip(&mut batch);
         size_bytes += measured(&batch);
         last_key = last_of(&batch).or(last_key);
     }

@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 use bytes::Bytes;
 use etcd_api::{RangeRequest, RangeResponse, Status, sort_order, sort_target};
 use kv_client::{Get, KeyValue};
-use kv_store::protocol::{Direction, LISTED_BYTES, Wanted};
+use kv_store::protocol::{Direction, LISTED_BYTES, ListedItem, Wanted};
 
 use super::{errors, key_value, keys, number};
 
@@ -28,10 +28,12 @@ pub(crate) struct Selection {
 }
 
 /// The place of a key in a sorted response. Keys that are equal by the target are in key order.
+///
+/// The target is a number or bytes. Absent bytes are not empty ones, whose comparison would be a call of `memcmp`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Rank {
-    Up(u64, Bytes, Bytes),
-    Down(Reverse<(u64, Bytes)>, Bytes),
+    Up(u64, Option<Bytes>, Bytes),
+    Down(Reverse<(u64, Option<Bytes>)>, Bytes),
 }
 
 impl Selection {
@@ -83,9 +85,21 @@ impl Selection {
         self.target != sort_target::KEY
     }
 
-    /// The same keys in key order, if their number has no limit.
+    /// The same keys in key order, with all that is needed to sort them, if their number has no limit.
     pub(crate) fn unsorted(&self) -> Option<Self> {
-        (self.is_sorted() && self.limit == u64::MAX).then(|| Self { target: sort_target::KEY, ..self.clone() })
+        let has_values = self.has_values || self.is_sorted_by_value();
+        (self.is_sorted() && self.limit == u64::MAX).then(|| Self {
+            target: sort_target::KEY,
+            has_values,
+            ..self.clone()
+        })
+    }
+
+    /// Removes the values, if the response has none.
+    pub(crate) fn strip(&self, batch: &mut [ListedItem]) {
+        for listed in batch.iter_mut().filter(|_| !self.has_values) {
+            (listed.item.value, listed.value_bytes) = (Bytes::new(), 0);
+        }
     }
 
     pub(crate) fn is_filtered(&self) -> bool {
@@ -119,11 +133,11 @@ impl Selection {
 
     pub(crate) fn rank(&self, item: &KeyValue) -> Rank {
         let (number, bytes) = match self.target {
-            sort_target::VERSION => (item.version, Bytes::new()),
-            sort_target::CREATE => (item.create_revision.0, Bytes::new()),
-            sort_target::MOD => (item.mod_revision.0, Bytes::new()),
-            sort_target::VALUE => (0, item.value.clone()),
-            _ => (0, item.key.clone()),
+            sort_target::VERSION => (item.version, None),
+            sort_target::CREATE => (item.create_revision.0, None),
+            sort_target::MOD => (item.mod_revision.0, None),
+            sort_target::VALUE => (0, Some(item.value.clone())),
+            _ => (0, Some(item.key.clone())),
         };
         let key = item.key.clone();
         if self.is_descending { Rank::Down(Reverse((number, bytes)), key) } else { Rank::Up(number, bytes, key) }
