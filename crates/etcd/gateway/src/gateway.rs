@@ -77,8 +77,11 @@ impl Gateway {
             response.headers_mut().insert(ALLOW, HeaderValue::from_static("POST"));
             return response;
         }
-        let observer = self.node.settings.observer.clone();
-        let meter = observer.as_ref().and_then(|observer| Some(Meter::start(observer, method_of(request).ok()?)));
+        let (method, observer) = (method_of(request, encoding), self.node.settings.observer.clone());
+        let meter =
+            observer.as_ref().zip(method.as_ref().ok()).map(|(observer, method)| Meter::start(observer, *method));
+        // Go's client logs in before each stream, and takes a failure of that for one of the stream.
+        let opens_watches = matches!(method, Ok(Method::Watch | Method::Authenticate));
         let count = move |frame: &Frame<Bytes>| {
             observer.iter().for_each(|to| to.received(frame.data_ref().map_or(0, Bytes::len)))
         };
@@ -89,12 +92,10 @@ impl Gateway {
             })
             .map_err(|error| error.into())
             .boxed();
-        let failure = match self.try_respond(request, body, connection).await {
+        let failure = match self.try_respond(request, (method, encoding), body, connection).await {
             Ok(response) => return response.map(|body| body.metered(meter, Ok(()))),
             Err(failure) => failure,
         };
-        // Go's client logs in before each stream, and takes a failure of that for one of the stream.
-        let opens_watches = matches!(method_of(request), Ok(Method::Watch | Method::Authenticate));
         let failure = if opens_watches { errors::resumable(failure, needs_leader(request)) } else { failure };
         encoding.failure(&failure).map(|body| body.metered(meter, Err(&failure)))
     }
@@ -102,11 +103,12 @@ impl Gateway {
     async fn try_respond(
         &self,
         request: &Parts,
+        (method, encoding): (Result<Method, Status>, Encoding),
         body: RequestBody,
         connection: &Connection,
     ) -> Result<Response<ResponseBody>, Status> {
-        let (Connection { origin, account, .. }, encoding) = (connection, Encoding::of(request));
-        let (method, needs_leader) = (method_of(request)?, needs_leader(request));
+        let Connection { origin, account, .. } = connection;
+        let (method, needs_leader) = (method?, needs_leader(request));
         let mut requests = RequestStream::new(method, encoding, body, account)?;
         if encoding == Encoding::Json && may_be_half_duplex(request) {
             Box::pin(requests.read_ahead()).await?;
@@ -196,11 +198,11 @@ async fn dispatch(method: Method, call: Call, mut exchange: Exchange<'_>) -> Res
     }
 }
 
-fn method_of(request: &Parts) -> Result<Method, Status> {
+fn method_of(request: &Parts, encoding: Encoding) -> Result<Method, Status> {
     let path = request.uri.path();
     let unknown =
         |code| Status::new(code, format!("unknown method {path}; docs/reference/etcd.md lists what raftd serves"));
-    match Encoding::of(request) {
+    match encoding {
         Encoding::Grpc => Method::of_grpc(path).ok_or_else(|| unknown(Code::Unimplemented)),
         Encoding::Json => Method::of_json(path).ok_or_else(|| unknown(Code::NotFound)),
     }
@@ -288,7 +290,8 @@ impl Exchange<'_> {
         let (mut end, result) = tokio::sync::oneshot::channel();
         let (sink, response) = self.encoding.stream(result, &self.connection.account);
         let (node, needs_leader) = (Arc::clone(&call.node), self.needs_leader);
-        let (serving, stopping) = (serve(call, self.requests, sink), self.connection.stopping.clone());
+        // Boxed, or the task would have room for three copies of it.
+        let (serving, stopping) = (Box::pin(serve(call, self.requests, sink)), self.connection.stopping.clone());
         let serving = async move {
             let Err(failure) = serving.await else { return Ok(()) };
             tokio::time::sleep(FAILURE_PAUSE).await;

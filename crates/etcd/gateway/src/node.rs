@@ -10,7 +10,7 @@ use etcd_api::{ResponseHeader, Status};
 use kv_client::{Client, Credentials, Detailed, Details, NodeStatus, Revision};
 use kv_store::auth::ROOT;
 use raft_net::internal::Workers;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
+use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 use tokio::time::Instant;
 
 use crate::allowance::{Allowance, Total};
@@ -26,6 +26,8 @@ const IDLE_LIMIT: Duration = Duration::from_secs(60);
 /// How many streams connect to the node at a time. After a failover thousands arrive at once, and their handshakes would
 /// time out behind each other.
 const MAX_OPENING: usize = 64;
+/// How many requests all streams of watches together read ahead. Each may be a read at the node, which takes eight times as many.
+const MAX_READ_AHEAD: usize = 8_192;
 /// etcd's default, on which the limits that its clients know are based.
 const ETCD_ELECTION_TIMEOUT: Duration = Duration::from_secs(1);
 /// A stream that needs a leader checks once per election timeout that there is one. As in etcd, so many checks in a row may find none.
@@ -87,11 +89,18 @@ pub(crate) struct NodeView {
     pub(crate) is_outside: bool,
 }
 
+/// How far the checks for a leader have come. They go on when the stream that makes them ends.
+struct LeaderChecks {
+    due: Instant,
+    misses: u32,
+}
+
 /// The raftd node in this process, as the gateway reaches it: through native clients.
 pub(crate) struct LocalNode {
     connect: Connect,
     pub(crate) settings: Settings,
     opening: Semaphore,
+    reading_ahead: Arc<Semaphore>,
     renewing: Arc<Total>,
     writing: Arc<Total>,
     joining: Arc<Semaphore>,
@@ -101,6 +110,9 @@ pub(crate) struct LocalNode {
     view: Mutex<Option<(NodeView, Instant)>>,
     /// Held while the node is asked, so that many calls share one request.
     asking: tokio::sync::Mutex<()>,
+    /// Held by the one stream that checks for a leader on behalf of all.
+    leader_checks: tokio::sync::Mutex<Option<LeaderChecks>>,
+    leader_lost: Notify,
     remainders: Mutex<Remainders>,
     /// Held while a snapshot is prepared and sent.
     pub(crate) exporting: tokio::sync::Mutex<()>,
@@ -114,12 +126,15 @@ impl LocalNode {
             connect,
             settings,
             opening: Semaphore::new(MAX_OPENING),
+            reading_ahead: Arc::new(Semaphore::new(MAX_READ_AHEAD)),
             renewing: Total::new(MAX_RENEWING),
             writing: Total::new(MAX_WRITING_BYTES),
             joining: Arc::new(Semaphore::new(MAX_JOINING_BYTES)),
             shared: Mutex::default(),
             view: Mutex::default(),
             asking: tokio::sync::Mutex::default(),
+            leader_checks: tokio::sync::Mutex::default(),
+            leader_lost: Notify::new(),
             remainders: Mutex::default(),
             exporting: tokio::sync::Mutex::default(),
             export_thread: Workers::new("raftd-export", 1),
@@ -187,6 +202,11 @@ impl LocalNode {
         self.opening.acquire().await.expect("it is never closed")
     }
 
+    /// Room for a request that a stream of watches reads before its turn, if there is any.
+    pub(crate) fn slot_to_read_ahead(&self) -> Option<OwnedSemaphorePermit> {
+        Arc::clone(&self.reading_ahead).try_acquire_owned().ok()
+    }
+
     pub(crate) fn origin(&self, caller: Caller) -> Arc<Origin> {
         Arc::new(Origin { caller, renewals: Allowance::of(&self.renewing), writes: Allowance::of(&self.writing) })
     }
@@ -241,12 +261,26 @@ impl LocalNode {
 
     /// Returns once the node has had no leader for longer than an election takes.
     pub(crate) async fn leader_lost(&self) {
-        let mut misses = 0;
-        while misses < LEADER_CHECKS {
-            tokio::time::sleep(self.patience()).await;
-            let has_leader = self.view_within(STATUS_AGE).await.is_ok_and(|view| view.has_leader);
-            misses = if has_leader { 0 } else { misses + 1 };
+        tokio::select! {
+            biased;
+            () = self.leader_lost.notified() => {}
+            () = self.check_until_leader_is_lost() => self.leader_lost.notify_waiters(),
         }
+    }
+
+    async fn check_until_leader_is_lost(&self) {
+        let mut shared = self.leader_checks.lock().await;
+        // Those of streams that ended long ago say nothing about the present.
+        shared.take_if(|checks| checks.due.elapsed() > self.patience());
+        let checks = shared.get_or_insert_with(|| LeaderChecks { due: Instant::now() + self.patience(), misses: 0 });
+
+        while checks.misses < LEADER_CHECKS {
+            tokio::time::sleep_until(checks.due).await;
+            let has_leader = self.view_within(STATUS_AGE).await.is_ok_and(|view| view.has_leader);
+            let misses = if has_leader { 0 } else { checks.misses + 1 };
+            *checks = LeaderChecks { due: Instant::now() + self.patience(), misses };
+        }
+        *shared = None;
     }
 }
 

@@ -30,8 +30,10 @@ use crate::net::race::Race;
 const MAX_FRAMES: usize = 16;
 /// How much the node may push ahead on a paced stream: a frame that the reader passes on, and the next.
 const CREDIT_BYTES: usize = 128 << 10;
-/// How many frames wait for the reader of a paced stream: more than its credit covers, however small they are.
-const MAX_PACED_FRAMES: usize = CREDIT_BYTES / 16;
+/// From so many unread responses on, a paced stream [takes no requests](WatchStream::takes_requests).
+const MAX_UNANSWERED: usize = 512;
+/// How many frames wait for the reader of a paced stream: more than its credit covers, however small they are, and its responses.
+const MAX_PACED_FRAMES: usize = CREDIT_BYTES / 16 + 4 * MAX_UNANSWERED;
 
 /// Identifies a watch of a stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -74,6 +76,8 @@ pub struct WatchStream {
     expected: BTreeMap<u64, Expected>,
     /// The pushed bytes that the reader has taken since it last gave credit.
     taken_bytes: usize,
+    /// How many requests have a response that the reader has not taken. Each gets exactly one.
+    unanswered: usize,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -93,7 +97,7 @@ impl Client {
 
     /// The same for a gateway. The watches of this stream wait until its reader calls [`WatchStream::give_credit`].
     pub async fn paced_watch_stream(&self) -> Result<WatchStream, Error> {
-        let stream = self.open_stream(MAX_PACED_FRAMES).await?;
+        let mut stream = self.open_stream(MAX_PACED_FRAMES).await?;
         stream.post_credit(CREDIT_BYTES);
         Ok(stream)
     }
@@ -111,6 +115,7 @@ impl Client {
             timeout: self.shared.state.config.timeout,
             expected: BTreeMap::new(),
             taken_bytes: 0,
+            unanswered: 0,
         })
     }
 
@@ -148,17 +153,17 @@ impl WatchStream {
     }
 
     /// The same for a gateway: the changes of a revision come in the order in which they were written, and those of a large one
-    /// first as a preview if it wants `previews`.
-    pub fn start_relayed(&mut self, request: KeysWatchRequest, previews: bool) -> WatchId {
+    /// first as a preview if it wants `previews`. It gets [`StreamMessage::Progress`] only if it wants `progress`.
+    pub fn start_relayed(&mut self, request: KeysWatchRequest, previews: bool, progress: bool) -> WatchId {
         let KeysWatchRequest { keys, from, previous } = request;
-        let request = disguise::op_request(&OpRequest::RelayedWatch { keys, from, previous, previews });
+        let request = disguise::op_request(&OpRequest::RelayedWatch { keys, from, previous, previews, progress });
         WatchId(self.post(request, Expected::Watch))
     }
 
     /// Ends a watch. Nothing more is delivered for it.
     pub fn cancel(&mut self, WatchId(id): WatchId) {
         if self.expected.remove(&id).is_some() {
-            self.connection.post(RequestBody::Unwatch { id }, Bytes::new(), self.timeout);
+            self.send((RequestBody::Unwatch { id }, Bytes::new()));
         }
     }
 
@@ -178,13 +183,23 @@ impl WatchStream {
         self.post_credit(taken_bytes);
     }
 
-    fn post_credit(&self, size_bytes: usize) {
-        let (body, payload) = disguise::op_request(&OpRequest::Credit(size_bytes.try_into().unwrap_or(u32::MAX)));
-        self.connection.post(body, payload, self.timeout);
+    /// Whether the reader of a paced stream may make some hundred further requests. Credit does not limit their responses, and a
+    /// node closes a connection that stays full.
+    pub const fn takes_requests(&self) -> bool {
+        self.unanswered < MAX_UNANSWERED
     }
 
-    fn post(&mut self, (body, payload): (RequestBody, Bytes), expected: Expected) -> u64 {
-        let id = self.connection.post(body, payload, self.timeout);
+    fn post_credit(&mut self, size_bytes: usize) {
+        self.send(disguise::op_request(&OpRequest::Credit(size_bytes.try_into().unwrap_or(u32::MAX))));
+    }
+
+    fn send(&mut self, (body, payload): (RequestBody, Bytes)) -> u64 {
+        self.unanswered += 1;
+        self.connection.post(body, payload, self.timeout)
+    }
+
+    fn post(&mut self, request: (RequestBody, Bytes), expected: Expected) -> u64 {
+        let id = self.send(request);
         self.expected.insert(id, expected);
         id
     }
@@ -195,30 +210,28 @@ impl WatchStream {
     /// The stream is over: [`ErrorKind::Unavailable`] if the connection has ended.
     pub async fn next(&mut self) -> Result<StreamMessage, Error> {
         loop {
-            if let Relayed::Message(message) = self.next_relayed().await? {
+            if let Some(Relayed::Message(message)) = self.next_relayed().await? {
                 return Ok(message);
             }
         }
     }
 
-    /// The same, with previews.
-    pub async fn next_relayed(&mut self) -> Result<Relayed, Error> {
-        loop {
-            let frame = if self.connection.is_open() { self.frames.recv().await } else { self.frames.try_recv().ok() };
-            let frame = frame.ok_or_else(|| Error::new(ErrorKind::Unavailable, self.connection.close_reason()))?;
-            let read = if frame.kind == FrameKind::Push {
-                self.taken_bytes = self.taken_bytes.saturating_add(frame.size_bytes());
-                self.read_push(&frame)?
-            } else {
-                self.read_response(&frame)?.map(Relayed::Message)
-            };
-            if let Some(message) = read {
-                if let Relayed::Message(StreamMessage::Ended(WatchId(id), _)) = &message {
-                    self.expected.remove(id);
-                }
-                return Ok(message);
-            }
+    /// The same for a gateway, with previews. `None` is a frame without news, which may have used up credit or made room for requests.
+    pub async fn next_relayed(&mut self) -> Result<Option<Relayed>, Error> {
+        let frame = if self.connection.is_open() { self.frames.recv().await } else { self.frames.try_recv().ok() };
+        let frame = frame.ok_or_else(|| Error::new(ErrorKind::Unavailable, self.connection.close_reason()))?;
+        let read = if frame.kind == FrameKind::Push {
+            self.taken_bytes = self.taken_bytes.saturating_add(frame.size_bytes());
+            self.read_push(&frame)?
+        } else {
+            self.unanswered = self.unanswered.saturating_sub(1);
+            self.read_response(&frame)?.map(Relayed::Message)
+        };
+
+        if let Some(Relayed::Message(StreamMessage::Ended(WatchId(id), _))) = &read {
+            self.expected.remove(id);
         }
+        Ok(read)
     }
 
     fn read_response(&mut self, frame: &Frame) -> Result<Option<StreamMessage>, Error> {

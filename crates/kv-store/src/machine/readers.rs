@@ -37,6 +37,11 @@ impl KvStore {
         self.store.changed_keys(revision)
     }
 
+    /// The one at this place among them.
+    pub fn changed_key(&self, revision: Revision, place: usize) -> Option<&[u8]> {
+        self.store.changed_key(revision, place)
+    }
+
     /// The order in which that revision wrote them. For a revision from below feature level 6, a store that has it from a
     /// snapshot knows only the order of the keys.
     pub fn order_written(&self, revision: Revision) -> EventOrder {

@@ -41,6 +41,8 @@ pub enum OpRequest {
         previous: bool,
         /// Whether a revision that takes several pushes is first sent as [`WatchPush::Preview`].
         previews: bool,
+        /// Whether it receives progress notifications while it is idle.
+        progress: bool,
     },
     /// Asks the node about itself.
     Inquiry(Inquiry),
@@ -92,8 +94,8 @@ impl Decoder<'_> {
             1 => OpRequest::Watch { keys: self.value()?, from: self.value()?, previous: self.value()? },
             2 => OpRequest::Progress,
             3 => {
-                let (keys, from, previous, previews) = self.value()?;
-                OpRequest::RelayedWatch { keys, from, previous, previews }
+                let (keys, from, previous, previews, progress) = self.value()?;
+                OpRequest::RelayedWatch { keys, from, previous, previews, progress }
             }
             4 => OpRequest::Inquiry(self.value()?),
             5 => OpRequest::ListAnnex(self.value()?, self.value()?),

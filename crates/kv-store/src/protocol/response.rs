@@ -55,6 +55,8 @@ pub enum WatchFormat {
     Relayed {
         /// Whether a large revision is sent twice, first as a preview.
         previews: bool,
+        /// Whether an idle watch receives progress notifications. Most clients of etcd want none.
+        progress: bool,
     },
 }
 
@@ -92,6 +94,11 @@ impl WatchFormat {
     /// Whether the changes of a revision come in the order of their operations, as in etcd, and not in that of their keys.
     pub const fn keeps_order(self) -> bool {
         matches!(self, Self::Relayed { .. })
+    }
+
+    /// Whether an idle watch receives progress notifications.
+    pub const fn wants_progress(self) -> bool {
+        !matches!(self, Self::Relayed { progress: false, .. })
     }
 
     /// Says that the watch has ended: for this reason, or because its client asked.

@@ -67,6 +67,12 @@ impl Store {
         (0..changed.len).map(move |place| changed.get(place))
     }
 
+    /// The one at this place among them.
+    pub(crate) fn changed_key(&self, revision: Revision, place: usize) -> Option<&[u8]> {
+        let changed = ChangedKeys::of(&self.log, revision);
+        (place < changed.len).then(|| changed.get(place))
+    }
+
     /// The events of `revision`, in key order; none if it is swept or not reached.
     pub(crate) fn events(&self, revision: Revision) -> impl ExactSizeIterator<Item = Event<'_>> {
         let changed = ChangedKeys::of(&self.log, revision);

@@ -41,7 +41,13 @@ fn requests_of_any_size() {
         ("list", OpRequest::Read(list.clone(), Consistency::Lease)),
         (
             "relayed_watch",
-            OpRequest::RelayedWatch { keys: range(), from: Some(revision), previous: false, previews: true },
+            OpRequest::RelayedWatch {
+                keys: range(),
+                from: Some(revision),
+                previous: false,
+                previews: true,
+                progress: false,
+            },
         ),
     ] {
         assert_eq!(OpRequest::from_payload(&golden.check_bytes(name, &request.to_payload())), Some(Ok(request)));

@@ -14,6 +14,7 @@
 mod backlog;
 mod cursor;
 mod events;
+mod index;
 mod synced;
 #[cfg(test)]
 mod tests;
@@ -37,6 +38,7 @@ pub(crate) use self::backlog::Reader;
 use self::cursor::{Cursor, Portion};
 pub(crate) use self::events::Filter;
 use self::events::{encode_frames, event_bytes};
+use self::index::ChangeIndex;
 use self::synced::SyncedWatches;
 use crate::errors::rejection;
 use crate::request::RequestId;
@@ -97,6 +99,7 @@ pub(crate) struct Watches {
     /// Each with its place in the line. One that is served or becomes unsynced goes to the end, so that all take turns.
     unsynced: BTreeMap<RequestId, u64>,
     last_place: u64,
+    index: ChangeIndex,
     /// The revision of the unsynced watch that is furthest behind, when they were last served.
     furthest_behind: Option<Revision>,
     /// Watches that have not reached this revision are cancelled at their next turn.
@@ -121,6 +124,7 @@ impl Watches {
             synced_revision: Revision(0),
             unsynced: BTreeMap::new(),
             last_place: 0,
+            index: ChangeIndex::default(),
             furthest_behind: None,
             given_up_before: Revision(0),
             can_serve: false,
@@ -225,7 +229,12 @@ impl Watches {
         self.watches.insert(id, Watch { filter, cursor, is_active: true, progress_due });
         self.line_up(id);
         self.can_serve = true;
-        self.progress.insert((progress_due, id));
+        if from <= revision {
+            self.index.note_reader();
+        }
+        if format.wants_progress() {
+            self.progress.insert((progress_due, id));
+        }
         self.send(id, format.started(revision), replies);
     }
 
@@ -310,6 +319,7 @@ impl Watches {
     /// Sends what is new, and ends the watches that the history no longer reaches back to.
     pub(crate) fn advance(&mut self, now: Instant, store: &KvStore, replies: &mut Replies) {
         self.notify_synced(store, replies);
+        self.index.prune(now, store);
         self.serve_unsynced(store, replies);
         self.notify_progress(now, replies);
         let is_synced = |id: &RequestId| self.unsynced.range(all_of(id.connection)).next().is_none();
@@ -388,6 +398,7 @@ impl Watches {
         let Some(watch) = self.watches.get_mut(&id) else { return };
         watch.cursor = Some(Cursor::at(revision));
         self.synced.remove(&watch.filter, id);
+        self.index.note_reader();
         self.line_up(id);
         self.can_serve = true;
     }
@@ -441,7 +452,8 @@ impl Watches {
         if cursor.revision <= store.oldest_retained() || cursor.revision < self.given_up_before {
             check_retained(cursor.revision, store)?;
         }
-        let Portion { events, is_preview } = cursor.read(&watch.filter, self.synced_revision, store, changes_left);
+        let Portion { events, is_preview } =
+            cursor.read(&watch.filter, self.synced_revision, store, &mut self.index, changes_left);
         let is_synced = cursor.revision > self.synced_revision;
         // Its turn may have been the only obstacle for the others.
         self.can_serve |= self.backlogs.reserve(id, cursor.is_within_revision());

@@ -1,5 +1,7 @@
 //! Streams of watches.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use bytes::Bytes;
 use etcd_api::*;
 use raftd_tests::etcd::connect;
@@ -57,11 +59,130 @@ async fn watches_are_created_and_cancelled_as_in_etcd() {
         put(&client, "k", "").await;
     }
     assert!(watcher.events_until(8).await.iter().map(revision_of).eq([8]), "it has waited for its start");
-    let cancel = WatchRequest { cancel_request: Some(WatchCancelRequest { watch_id: 1 }), ..WatchRequest::default() };
-    watcher.requests.try_send(cancel).unwrap();
+    watcher.requests.try_send(cancellation(1)).unwrap();
     assert!(watcher.next().await.canceled);
     let revision = (put(&client, "k", "").await, put(&client, "quiet", "").await).1;
     assert!(watcher.events_until(revision).await.iter().map(revision_of).eq([revision]));
+}
+
+fn cancellation(watch_id: i64) -> WatchRequest {
+    WatchRequest { cancel_request: Some(WatchCancelRequest { watch_id }), ..WatchRequest::default() }
+}
+
+/// A follower starts a watch of the past at once, and asks the leader for a new one. So it answers this burst out of order.
+#[tokio::test]
+async fn a_burst_of_requests_is_answered_in_order_and_each_watch_gets_its_events_once() {
+    const WATCHES: i64 = 1_500;
+    let cluster = Cluster::start(3);
+    let follower = cluster.leader() % 3 + 1;
+    let client = connect(&cluster.address(follower)).await;
+    let past = put(&client, "k", "").await;
+    let start_of = |watch_id: i64| [0, past, past + 2, 0, 0][watch_id as usize % 5];
+
+    let mut watcher = Watcher::open(&client, [WatchCreateRequest { watch_id: -5, ..of_key("other") }]).await;
+    let mut expected = vec![(-5, true)];
+    for watch_id in 1..=WATCHES {
+        let create = WatchCreateRequest { watch_id, start_revision: start_of(watch_id), ..of_key("k") };
+        watcher.requests.try_send(WatchRequest { create_request: Some(create), ..WatchRequest::default() }).unwrap();
+        expected.push((watch_id, true));
+        if watch_id % 7 == 0 {
+            watcher.requests.try_send(cancellation(watch_id)).unwrap();
+            expected.push((watch_id, false));
+        }
+    }
+
+    let (mut answers, mut events) = (Vec::new(), BTreeMap::<i64, Vec<i64>>::new());
+    while answers.len() < expected.len() {
+        let response = watcher.next().await;
+        if response.events.is_empty() {
+            answers.push((response.watch_id, response.created));
+        } else {
+            assert_eq!(answers.iter().rfind(|(id, _)| *id == response.watch_id), Some(&(response.watch_id, true)));
+            events.entry(response.watch_id).or_default().extend(response.events.iter().map(revision_of));
+        }
+    }
+    assert_eq!(answers, expected);
+
+    put(&client, "k", "").await;
+    let last = put(&client, "k", "").await;
+    let mut open = BTreeSet::from_iter((1..=WATCHES).filter(|watch_id| watch_id % 7 != 0));
+    while !open.is_empty() {
+        let WatchResponse { watch_id, events: more, .. } = watcher.next().await;
+        let received = events.entry(watch_id).or_default();
+        received.extend(more.iter().map(revision_of));
+        if received.last() == Some(&last) {
+            let first = if start_of(watch_id) == 0 { past + 1 } else { start_of(watch_id) };
+            assert!(open.remove(&watch_id) && received.iter().copied().eq(first..=last), "{watch_id}: {received:?}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_cancellation_makes_room_for_the_watch_that_follows_it() {
+    const MAX_RANGE_WATCHES: i64 = 4_096;
+    let cluster = Cluster::start(1);
+    let client = connect(&cluster.address(1)).await;
+    let of_range = |number: i64| WatchCreateRequest { range_end: format!("z{number}").into(), ..of_key("a") };
+    let mut watcher = Watcher::open(&client, (0..MAX_RANGE_WATCHES).map(of_range)).await;
+    for _ in 0..MAX_RANGE_WATCHES {
+        assert!(!watcher.next().await.canceled);
+    }
+
+    let creation = |number| WatchRequest { create_request: Some(of_range(number)), ..WatchRequest::default() };
+    for request in (0..100).map(cancellation).chain((0..101).map(creation)) {
+        watcher.requests.try_send(request).unwrap();
+    }
+    for (count, created, canceled) in [(100, false, true), (100, true, false), (1, true, true)] {
+        for _ in 0..count {
+            let response = watcher.next().await;
+            assert_eq!((response.created, response.canceled), (created, canceled));
+        }
+    }
+}
+
+/// Otherwise a burst of cancellations would fill the gateway's connection, which the node closes once the client pauses.
+#[tokio::test]
+async fn a_gateway_takes_no_requests_while_many_responses_are_unread() {
+    let cluster = Cluster::start(1);
+    let client = kv_client::Client::builder([cluster.address(1)]).timeout(PATIENCE).build().unwrap();
+    let mut stream = client.paced_watch_stream().await.unwrap();
+
+    for _ in 0..3 {
+        let mut cycles = 0;
+        while stream.takes_requests() {
+            let watch = stream.start_relayed(kv_client::KeysWatchRequest::key("k"), false, false);
+            stream.cancel(watch);
+            cycles += 1;
+            assert!(cycles < 1_000);
+        }
+        // Each request has a response, also that of a watch which was cancelled before it began.
+        for _ in 0..2 * cycles {
+            assert_eq!(tokio::time::timeout(PATIENCE, stream.next_relayed()).await.unwrap().unwrap(), None);
+        }
+        assert!(stream.takes_requests());
+    }
+}
+
+/// What the node has pushed for it has used up the credit of the stream, although nothing is sent to the client.
+#[tokio::test]
+async fn a_watch_that_is_cancelled_while_it_catches_up_does_not_stall_its_stream() {
+    let cluster = Cluster::start(1);
+    let client = connect(&cluster.address(1)).await;
+    for _ in 0..8 {
+        put(&client, "large", vec![b'v'; 200_000]).await;
+    }
+
+    let mut watcher = Watcher::open(&client, [of_key("k")]).await;
+    assert!(watcher.next().await.created);
+    for watch_id in 1..=10 {
+        let create = WatchCreateRequest { watch_id, start_revision: 2, ..of_key("large") };
+        watcher.requests.try_send(WatchRequest { create_request: Some(create), ..WatchRequest::default() }).unwrap();
+        watcher.requests.try_send(cancellation(watch_id)).unwrap();
+        while !watcher.next().await.canceled {}
+
+        let revision = put(&client, "k", "").await;
+        assert_eq!(watcher.events_until(revision).await.len(), 1);
+    }
 }
 
 /// After "no leader" clients give up their watches, and those of Python after any error.

@@ -5,6 +5,10 @@ use kv_store::protocol::{EventOrder, WatchFormat};
 use kv_store::{KvStore, Revision};
 
 use super::events::{FRAME_BYTES, Filter, event_bytes};
+use super::index::ChangeIndex;
+
+/// After so many revisions in a row without an event, a watch looks its next one up.
+const QUIET_REVISIONS: usize = 4;
 
 /// A position in the history.
 #[derive(Debug)]
@@ -41,10 +45,18 @@ impl Cursor {
         filter: &Filter,
         last: Revision,
         store: &KvStore,
+        index: &mut ChangeIndex,
         changes_left: &mut usize,
     ) -> Portion {
-        let (mut events, mut size_bytes) = (Vec::new(), 0);
+        let (mut events, mut size_bytes, mut quiet) = (Vec::new(), 0, 0);
         while self.revision <= last && *changes_left > 0 && size_bytes < FRAME_BYTES {
+            if quiet >= QUIET_REVISIONS {
+                let next = index.skip(&filter.keys, self.revision, last, store, changes_left);
+                if next > std::mem::replace(&mut self.revision, next) {
+                    continue;
+                }
+            }
+
             if !self.is_within_revision() {
                 self.order = filter.order(store, self.revision);
             }
@@ -66,6 +78,7 @@ impl Cursor {
                 events.truncate(earlier);
                 break;
             }
+            quiet = if events.len() == earlier { quiet + 1 } else { 0 };
             *self = Self::at(self.revision.next());
         }
         Portion { events, is_preview: false }
@@ -73,7 +86,7 @@ impl Cursor {
 
     /// Moves past a part of a large revision.
     fn pass(&mut self, events: Vec<KeyChange>, is_complete: bool, format: WatchFormat) -> Portion {
-        let is_preview = format == WatchFormat::Relayed { previews: true } && !self.is_previewed;
+        let is_preview = matches!(format, WatchFormat::Relayed { previews: true, .. }) && !self.is_previewed;
         match (is_complete, is_preview) {
             (false, _) => self.read += events.len(),
             (true, true) => (self.read, self.is_previewed) = (0, true),

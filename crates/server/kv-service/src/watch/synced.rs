@@ -8,8 +8,8 @@ use kv_store::Keys;
 use super::events::Filter;
 use crate::request::RequestId;
 
-/// Watches by their filter.
-type Groups = BTreeMap<Filter, BTreeSet<RequestId>>;
+/// Watches by their filter, in order. Most keys have one filter, for which a map would take a kilobyte.
+type Groups = Vec<(Filter, BTreeSet<RequestId>)>;
 
 /// Synced watches.
 #[derive(Debug, Default)]
@@ -28,7 +28,7 @@ impl SyncedWatches {
     }
 
     pub(super) fn all(&self) -> Vec<RequestId> {
-        self.by_key.values().chain(self.by_prefix.values()).flat_map(Groups::values).flatten().copied().collect()
+        self.by_key.values().chain(self.by_prefix.values()).flatten().flat_map(|(_, group)| group).copied().collect()
     }
 
     pub(super) fn with_filter(&self, filter: &Filter) -> Vec<RequestId> {
@@ -36,18 +36,22 @@ impl SyncedWatches {
             Some(prefix) => self.by_prefix.get(&prefix),
             None => self.by_key.get(filter.keys.start()),
         };
-        groups.and_then(|groups| groups.get(filter)).into_iter().flatten().copied().collect()
+        let group = groups.and_then(|groups| groups.get(find(groups, filter).ok()?));
+        group.into_iter().flat_map(|(_, group)| group).copied().collect()
     }
 
     pub(super) fn insert(&mut self, filter: &Filter, id: RequestId) {
         let groups = match common_prefix(&filter.keys) {
             Some(prefix) => self.by_prefix.entry(prefix).or_insert_with_key(|prefix| {
                 *self.prefix_lengths.entry(prefix.len()).or_default() += 1;
-                Groups::new()
+                Groups::with_capacity(1)
             }),
-            None => self.by_key.entry(filter.keys.start().clone()).or_default(),
+            None => self.by_key.entry(filter.keys.start().clone()).or_insert_with(|| Groups::with_capacity(1)),
         };
-        groups.entry(filter.clone()).or_default().insert(id);
+        match find(groups, filter) {
+            Ok(place) => groups.get_mut(place).into_iter().for_each(|(_, group)| _ = group.insert(id)),
+            Err(place) => groups.insert(place, (filter.clone(), [id].into())),
+        }
     }
 
     pub(super) fn remove(&mut self, filter: &Filter, id: RequestId) {
@@ -69,15 +73,21 @@ impl SyncedWatches {
     pub(super) fn matching<'a>(&'a self, key: &'a [u8]) -> impl Iterator<Item = &'a Filter> {
         let prefixes = self.prefix_lengths.range(..=key.len()).filter_map(|(length, _)| key.get(..*length));
         let groups = self.by_key.get(key).into_iter().chain(prefixes.filter_map(|prefix| self.by_prefix.get(prefix)));
-        groups.flat_map(Groups::keys).filter(|filter| filter.keys.contains(key))
+        groups.flatten().map(|(filter, _)| filter).filter(|filter| filter.keys.contains(key))
     }
+}
+
+fn find(groups: &Groups, filter: &Filter) -> Result<usize, usize> {
+    groups.binary_search_by_key(&filter, |(filter, _)| filter)
 }
 
 /// Returns whether it was the last watch at `place`.
 fn remove_from(index: &mut BTreeMap<Bytes, Groups>, place: &Bytes, filter: &Filter, id: RequestId) -> bool {
     let Some(groups) = index.get_mut(place) else { return false };
-    if groups.get_mut(filter).is_some_and(|group| group.remove(&id) && group.is_empty()) {
-        groups.remove(filter);
+    if let Ok(found) = find(groups, filter)
+        && groups.get_mut(found).is_some_and(|(_, group)| group.remove(&id) && group.is_empty())
+    {
+        groups.remove(found);
     }
     groups.is_empty() && index.remove(place).is_some()
 }

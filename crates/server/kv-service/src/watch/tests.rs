@@ -373,7 +373,11 @@ fn drain(stage: &mut Stage, mut between_frames: impl FnMut(&mut Stage)) -> Vec<(
 
 #[test]
 fn a_large_revision_goes_to_one_watch_of_a_connection_after_the_other() {
-    let mut stage = large_revision(&[WatchFormat::Model, WatchFormat::Relayed { previews: true }, WatchFormat::Model]);
+    let mut stage = large_revision(&[
+        WatchFormat::Model,
+        WatchFormat::Relayed { previews: true, progress: true },
+        WatchFormat::Model,
+    ]);
     let mut runs = drain(&mut stage, |_| {});
     runs.sort_by_key(|run| run.0);
     assert_eq!(
@@ -413,10 +417,10 @@ fn a_revision_keeps_its_order_if_a_snapshot_replaces_the_store_within_it() {
     let entry = write.seal(&SessionHeader::only(ClientId(1), Stamp(0), Stamp(1)), &Principal::nobody());
     stage.store.apply(1, Stamp(1), &entry).unwrap();
 
-    let filter = Filter { format: WatchFormat::Relayed { previews: false }, ..all() };
+    let filter = Filter { format: WatchFormat::Relayed { previews: false, progress: true }, ..all() };
     let (mut cursor, mut keys) = (Cursor::at(stage.store.revision()), Vec::new());
     for _ in 0..3 {
-        let portion = cursor.read(&filter, stage.store.revision(), &stage.store, &mut 1);
+        let portion = cursor.read(&filter, stage.store.revision(), &stage.store, &mut ChangeIndex::default(), &mut 1);
         keys.extend(portion.events.into_iter().map(|event| event.key));
         let (mut snapshot, mut restoring) = (stage.store.begin_snapshot(), RestoringStore::new(Limits::default()));
         while let Some(chunk) = stage.store.snapshot_chunk(&mut snapshot, usize::MAX) {
@@ -425,4 +429,89 @@ fn a_revision_keeps_its_order_if_a_snapshot_replaces_the_store_within_it() {
         stage.store = restoring.finish().unwrap();
     }
     assert_eq!(keys, ["c", "b", "a"]);
+}
+
+/// A history of 5,000 revisions, in which the keys under `quiet/` change seldom. Some revisions are too large for a block of the index.
+fn mostly_quiet_history() -> Stage {
+    let mut stage = Stage::new();
+    for number in 1..=5_000 {
+        match number % 1_000 {
+            700 => stage.write(Command::DeletePrefix { prefix: Bytes::new() }),
+            _ if number % 11 == 0 => stage.set(&format!("quiet/{}/{}", number * 7 % 300, number % 2)),
+            _ => stage.set(&format!("{}/{}", ["busy", "restless"][number % 2], number % 400)),
+        }
+    }
+    stage
+}
+
+/// Watches of keys, prefixes and ranges, each on a connection of its own, with the revisions that each must receive.
+fn resume_quiet_watches(stage: &mut Stage, from: impl Fn(u64) -> u64) -> Vec<Vec<u64>> {
+    let resume = |number: u64| {
+        let name = |end: &str| Bytes::from(format!("quiet/{number}{end}"));
+        let keys = match number % 3 {
+            0 => Keys::Key(name("/0")),
+            1 => Keys::Prefix(name("/")),
+            _ => Keys::range(name("/1"), Some(name("5"))),
+        };
+        let changes = |revision| stage.store.changed_keys(Revision(revision)).map(move |key| (revision, key));
+        let all = (from(number)..=stage.store.revision().0).flat_map(changes);
+        let expected = all.filter(|(_, key)| keys.contains(key)).map(|(revision, _)| revision).collect();
+
+        let (filter, from) = (Filter { keys, ..self::all() }, Revision(from(number)));
+        stage.watches.start(Instant(0), id(number), filter, from, &stage.store, &mut stage.replies);
+        expected
+    };
+    (0..90).map(resume).collect()
+}
+
+/// Returns the number of iterations. Each reads a bounded part of the history.
+fn catch_up(stage: &mut Stage) -> usize {
+    std::iter::from_fn(|| (stage.watches.next_wakeup() == Some(IMMEDIATELY)).then(|| stage.advance())).count()
+}
+
+#[test]
+fn quiet_watches_share_one_reading_of_the_history_and_miss_nothing() {
+    for from in [|_| 1, |number| 1 + number * 53 % 4_000, |number| 5_000 - number * 50] {
+        let mut stage = mostly_quiet_history();
+        let expected = resume_quiet_watches(&mut stage, from);
+        assert!(expected.iter().flatten().count() > 100);
+
+        let iterations = catch_up(&mut stage);
+        assert!(
+            iterations < 10,
+            "{iterations} iterations; a visit of each revision by each watch would take 50 or more"
+        );
+        assert_eq!(Vec::from_iter((0..90).map(|number| stage.received(id(number)).0)), expected);
+    }
+}
+
+#[test]
+fn the_index_forgets_what_is_compacted() {
+    let mut stage = mostly_quiet_history();
+    resume_quiet_watches(&mut stage, |_| 1);
+    catch_up(&mut stage);
+    (0..90).for_each(|number| stage.watches.end_connection(ConnectionId(number), &mut stage.replies));
+
+    let command = ClusterCommand::Compact { aged: Revision(2_300), history_bytes: u64::MAX }.encode();
+    while stage.store.oldest_revision() < Revision(2_300) {
+        stage.store.apply(stage.store.applied_index() + 1, Stamp(1), &command).unwrap();
+    }
+    stage.store.sweep(usize::MAX);
+    assert_eq!(stage.store.change_count(Revision(2_000)), 0);
+
+    stage.replies.frames.clear();
+    let expected = resume_quiet_watches(&mut stage, |number| 2_301 + number);
+    catch_up(&mut stage);
+    assert_eq!(Vec::from_iter((0..90).map(|number| stage.received(id(number)).0)), expected);
+}
+
+#[test]
+fn an_idle_watch_that_wants_no_progress_wakes_nobody() {
+    for progress in [false, true] {
+        let mut stage = Stage::new();
+        let filter = Filter { format: WatchFormat::Relayed { previews: true, progress }, ..all() };
+        stage.watches.start(Instant(0), id(1), filter, Revision(1), &stage.store, &mut stage.replies);
+        stage.advance();
+        assert_eq!(stage.watches.next_wakeup().is_some(), progress);
+    }
 }
