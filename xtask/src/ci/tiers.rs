@@ -97,6 +97,7 @@ const LONG: &[Step] = &[
     // The slow tests have opened the data of every release, and repeated its commands.
     Step::new("upgrades", Xtask("upgrade --latest 1")),
     Step::new("benchmark", Xtask("bench --quick --only put,failover")),
+    Step::new("benchmark of features", Xtask("bench --quick --against etcd,redis --only features")).needing("etcd"),
     // With optimised servers, because an unoptimised one needs some 40 MiB more, and can exceed a small memory budget.
     Step::new("other benchmarks", Cargo("test --workspace --features raftd-tests/slow --bench * --no-fail-fast")),
     Step::new("fuzzing", Xtask("fuzz --seconds 10")).needing("cargo-fuzz"),

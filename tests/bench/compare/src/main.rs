@@ -7,6 +7,7 @@
 //! | `nodes`, `slow_disk` | start a cluster for a measurement |
 //! | `measure` | what all measurements share: their length, and taking turns |
 //! | `loads`, `redis`, `recovery`, `memory` | compare the systems |
+//! | `features` | compares what each feature costs one server |
 //! | `round_trips` | compares them on hosts that are far apart |
 //! | `overload` | compares them, and raftd's protocols, under more writes than a link or a disk can carry |
 //! | `reconnect` | measures a thousand clients that log in to raftd at once |
@@ -19,6 +20,7 @@
 
 mod block;
 mod curves;
+mod features;
 mod loads;
 mod measure;
 mod memory;
@@ -89,6 +91,9 @@ impl Arguments {
         let is_chosen = |part: &Part| {
             if !self.only.is_empty() {
                 return self.only.contains(part);
+            }
+            if *part == Part::Features {
+                return self.against.contains(&System::Etcd) || self.against.contains(&System::Redis);
             }
             // A run without etcd or Valkey must not need their programs.
             let rival = if matches!(part, Part::RoundTrips | Part::Overload | Part::OverloadProtocols) {
@@ -226,6 +231,7 @@ fn measure_part<'a>(bench: &'a Bench, part: Part, filled: &mut Vec<Nodes<'a>>) -
         Part::FailoverEqual => bench.failover(Tuning::EqualTimers),
         Part::Million => bench.million(),
         Part::Memory => bench.memory(),
+        Part::Features => bench.features(),
         Part::RoundTrips => bench.round_trips(),
         Part::Overload => bench.overload(),
         Part::OverloadProtocols => bench.overload_protocols(),

@@ -97,7 +97,8 @@ impl<'a> Nodes<'a> {
     /// Each node has an address for clients and one for peers. Valkey uses the first for both.
     fn new(programs: &'a Programs, folder: PathBuf, addresses: Vec<[String; 2]>, tuning: Tuning) -> Self {
         let system = programs.system;
-        let for_peers = |[client, peer]: [String; 2]| if system == System::Valkey { client } else { peer };
+        let for_peers =
+            |[client, peer]: [String; 2]| if matches!(system, System::Valkey | System::Redis) { client } else { peer };
         let peers: Peers = (1..).zip(addresses.iter().cloned().map(for_peers)).collect();
         let addresses = addresses.into_iter().map(|[client, _]| client).collect();
         let servers = peers.keys().map(|id| Server::new(system.kind(), &folder, *id)).collect();

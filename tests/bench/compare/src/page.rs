@@ -15,7 +15,7 @@ pub(crate) const FOLDER: &str = "benchmarks";
 
 const HEAD: &str = "# Benchmarks
 
-This page compares raftd with etcd and Valkey. `cargo xtask bench --against etcd,valkey` builds the programs of the packages, measures them and writes the page; `--only PART`
+This page compares raftd with etcd, Valkey and Redis. `cargo xtask bench --against etcd,valkey,redis` builds the programs of the packages, measures them and writes the page; `--only PART`
 repeats one part, and `--render` rewrites the page from the [stored results](benchmarks/results.json), which have every round and more figures.
 [Performance](../internals/performance.md) explains the limits.
 

@@ -35,6 +35,8 @@ pub(crate) enum Part {
     Million,
     /// Memory at rest, after a deletion, and at its peak under load
     Memory,
+    /// CPU time and memory for each feature, beside one etcd and one Redis
+    Features,
     /// Round trips of requests and transfers on hosts that are far apart; needs root
     RoundTrips,
     /// Writes at a fixed rate, up to ten times what a narrow link or a slow disk can carry; needs root
@@ -77,6 +79,7 @@ impl Part {
             Self::FailoverEqual => "The leader is killed, equal timers",
             Self::Memory => "Memory",
             Self::Million => "One million keys",
+            Self::Features => "Each feature",
             Self::RoundTrips => "Round trips between distant sites",
             Self::Overload => "Overload",
             Self::OverloadProtocols => "Overload in each protocol",

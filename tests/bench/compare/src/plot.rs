@@ -21,7 +21,7 @@ const fn colour(system: System) -> &'static str {
     match system {
         System::Raftd => "#0072b2",
         System::Etcd => "#d55e00",
-        System::Valkey => "#009e73",
+        System::Valkey | System::Redis => "#009e73",
     }
 }
 

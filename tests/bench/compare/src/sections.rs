@@ -2,6 +2,7 @@
 
 use crate::block::Block;
 use crate::curves::{self, Curve};
+use crate::features;
 use crate::loads::{BUSY, FLOOR, SATURATED, SINGLE};
 use crate::overload_sections::{OVERLOAD_METHOD, PROTOCOLS_METHOD, RECONNECT_METHOD, overload, protocols, reconnect};
 use crate::part::Part;
@@ -25,6 +26,7 @@ pub(crate) fn blocks(part: Part, section: &Section) -> Vec<Block> {
         Part::Failover | Part::FailoverEqual => vec![gaps(section)],
         Part::Million => vec![million(section)],
         Part::Memory => vec![memory(section)],
+        Part::Features => features::tables(section),
         Part::RoundTrips => round_trips(section),
         Part::Overload => overload(section),
         Part::OverloadProtocols => vec![protocols(section)],
@@ -90,6 +92,7 @@ const fn method(part: Part) -> &'static str {
              A figure is a median time divided by the round trip, from one round, so it includes the CPU and the disk. Unless a row says otherwise,\n\
              the round trip is 120 ms, the client runs beside its node, and both systems have the [timers](../operate/sites.md#timers) for that distance."
         }
+        Part::Features => features::METHOD,
         Part::Overload => OVERLOAD_METHOD,
         Part::OverloadProtocols => PROTOCOLS_METHOD,
         Part::Reconnect => RECONNECT_METHOD,

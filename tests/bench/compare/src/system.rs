@@ -18,6 +18,7 @@ pub(crate) enum System {
     Raftd,
     Etcd,
     Valkey,
+    Redis,
 }
 
 /// How the servers' settings differ from their defaults.
@@ -78,13 +79,14 @@ pub(crate) struct Programs {
 
 impl System {
     /// In the order of the page.
-    pub(crate) const ALL: [Self; 3] = [Self::Raftd, Self::Etcd, Self::Valkey];
+    pub(crate) const ALL: [Self; 4] = [Self::Raftd, Self::Etcd, Self::Valkey, Self::Redis];
 
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Raftd => "raftd",
             Self::Etcd => "etcd",
             Self::Valkey => "valkey",
+            Self::Redis => "redis",
         }
     }
 
@@ -93,6 +95,7 @@ impl System {
         match self {
             Self::Raftd | Self::Etcd => self.name(),
             Self::Valkey => "Valkey",
+            Self::Redis => "Redis",
         }
     }
 
@@ -102,13 +105,16 @@ impl System {
             Self::Raftd => "native",
             Self::Etcd => "etcd",
             Self::Valkey => "redis-waitaof",
+            Self::Redis => "redis",
         }
     }
 
     /// Whether it is measured in `part`. Valkey has no linearizable reads and no failover of its own, and etcd's data is not in
-    /// its memory.
+    /// its memory. Redis is the measure only of what its commands should cost.
     pub(crate) const fn has(self, part: Part) -> bool {
         match part {
+            Part::Features => !matches!(self, Self::Valkey),
+            _ if matches!(self, Self::Redis) => false,
             Part::Put | Part::LargeValues | Part::Local | Part::Million => true,
             Part::Get
             | Part::Mix
@@ -138,6 +144,7 @@ impl System {
             Self::Raftd => (built.find("raftd")?, built.find("raftctl")?),
             Self::Etcd => ("etcd".into(), "etcdctl".into()),
             Self::Valkey => ("valkey-server".into(), "valkey-cli".into()),
+            Self::Redis => ("redis-server".into(), "redis-cli".into()),
         };
         Ok(Programs { system: self, version: version_of(&server)?, server, client, loader: loader.to_owned() })
     }
@@ -147,7 +154,7 @@ impl System {
         match self {
             Self::Raftd => raftd_local::System::Raftd,
             Self::Etcd => raftd_local::System::Etcd,
-            Self::Valkey => raftd_local::System::Redis,
+            Self::Valkey | Self::Redis => raftd_local::System::Redis,
         }
     }
 
@@ -181,7 +188,7 @@ impl System {
                     add("--snapshot-count", "1000");
                 }
             }
-            Self::Valkey => {
+            Self::Valkey | Self::Redis => {
                 add("--save", "");
                 add("--appendonly", "yes");
                 add("--appendfsync", "always");

@@ -27,6 +27,7 @@ const ETCDCTL: Tool = Tool { program: "etcdctl", option: None, source: "on Debia
 const IP: Tool = Tool { program: "ip", option: None, source: "on Debian: apt install iproute2" };
 const MKFS: Tool = Tool { program: "mkfs.ext4", option: None, source: "on Debian: apt install e2fsprogs" };
 const VALKEY: Tool = Tool { program: "valkey-server", option: None, source: "conda-forge has valkey-server" };
+const REDIS: Tool = Tool { program: "redis-server", option: None, source: "conda-forge has redis-server" };
 const CLI: Tool = Tool { program: "valkey-cli", ..VALKEY };
 const BENCHMARK: Tool =
     Tool { program: "valkey-benchmark", option: Some("--duration"), source: "one with --duration, as in Valkey 9.1" };
@@ -51,7 +52,7 @@ pub(crate) const fn of_part(part: Part) -> &'static [Tool] {
         Part::Overload => &[IP, MKFS],
         Part::OverloadProtocols => &[IP],
         Part::Put | Part::LargeValues | Part::Get | Part::Local | Part::Mix | Part::EtcdApi => &[],
-        Part::Failover | Part::FailoverEqual | Part::Million | Part::Memory | Part::Reconnect => &[],
+        Part::Failover | Part::FailoverEqual | Part::Million | Part::Memory | Part::Features | Part::Reconnect => &[],
         Part::Nodes | Part::Connections | Part::Keys | Part::Values | Part::Followers => &[],
     }
 }
@@ -62,6 +63,7 @@ pub(crate) fn missing(systems: &[System], parts: &[Part]) -> Vec<String> {
         System::Raftd => None,
         System::Etcd => Some(&ETCD),
         System::Valkey => Some(&VALKEY),
+        System::Redis => Some(&REDIS),
     });
     let clients = parts.iter().flat_map(|part| of_part(*part));
     let absent = servers.chain(clients).filter(|tool| !tool.is_installed());

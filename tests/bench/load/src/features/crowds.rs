@@ -39,7 +39,8 @@ async fn messages(stage: &Stage, subscription: &str) -> Result<u64> {
     }
 
     let mut publisher = Connection::open(stage).await?;
-    let burst = Vec::from_iter((0..PIPELINE).map(|seed| [words("PUBLISH news.sport"), vec![value(seed, 140)]].concat()));
+    let burst =
+        Vec::from_iter((0..PIPELINE).map(|seed| [words("PUBLISH news.sport"), vec![value(seed, 140)]].concat()));
     let deliver = async |_| {
         publisher.call(&burst).await?;
         for subscriber in &mut subscribers {

@@ -14,7 +14,9 @@ use super::stage::{Feature, Stage, drawn, in_turn, key};
 
 pub(super) const FEATURES: &[Feature] = &[
     ("put in JSON", |stage| Box::pin(calls(stage, Method::Put, 600, |key| put_of(key, 0)))),
-    ("get in JSON", |stage| Box::pin(calls(stage, Method::Range, 600, |key| RangeRequest { key, ..Default::default() }))),
+    ("get in JSON", |stage| {
+        Box::pin(calls(stage, Method::Range, 600, |key| RangeRequest { key, ..Default::default() }))
+    }),
     ("range in JSON", |stage| Box::pin(calls(stage, Method::Range, 2, |_| all()))),
 ];
 
@@ -27,7 +29,8 @@ async fn calls<M: Message>(stage: &Stage, method: Method, repeats: usize, reques
 
     let call = async |call| {
         let body = Full::new(Bytes::from(request(key(drawn(call, count))).to_json()));
-        let request = hyper::Request::post(format!("/v3/{}", method.json_path())).header(HOST, &stage.endpoint).body(body)?;
+        let request =
+            hyper::Request::post(format!("/v3/{}", method.json_path())).header(HOST, &stage.endpoint).body(body)?;
         sender.ready().await?;
         let response = sender.send_request(request).await?;
         ensure!(response.status().is_success(), "the server responds {}", response.status());

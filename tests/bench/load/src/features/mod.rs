@@ -60,7 +60,8 @@ impl Trial {
         let cpu_ns = match commands::COMMANDS.iter().find(|command| command.title() == self.title) {
             Some(command) => command.run(&stage).await?,
             None => {
-                let native = native::FEATURES.iter().map(|&(title, own, etcd)| (title, if is_raftd { own } else { etcd }));
+                let native =
+                    native::FEATURES.iter().map(|&(title, own, etcd)| (title, if is_raftd { own } else { etcd }));
                 let mut all = of_etcd().chain(crowds::FEATURES).copied().chain(native);
                 let found = all.find(|(title, _)| *title == self.title);
                 let (_, run) = found.context("there is no such feature; `features` lists them")?;
@@ -74,7 +75,8 @@ impl Trial {
 #[test]
 fn each_feature_has_a_title_of_its_own() {
     let groups = list();
-    let mut titles: Vec<_> = groups.as_object().unwrap().values().flat_map(|titles| titles.as_array().unwrap()).collect();
+    let mut titles: Vec<_> =
+        groups.as_object().unwrap().values().flat_map(|titles| titles.as_array().unwrap()).collect();
     titles.sort_by_key(|title| title.as_str());
     assert_eq!(titles.array_windows().find(|[one, next]| one == next), None);
 }

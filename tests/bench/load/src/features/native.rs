@@ -19,7 +19,11 @@ pub(super) const FEATURES: &[(&str, Run, Run)] = &[
     ("native deletion", |stage| Box::pin(deletion(stage)), |stage| Box::pin(keys::deletion(stage, false))),
     ("native keep-alive", |stage| Box::pin(keep_alives(stage)), |stage| Box::pin(upkeep::keep_alives(stage))),
     ("native watches start", |stage| Box::pin(starts(stage)), |stage| Box::pin(watches::starts(stage))),
-    ("native watches resume", |stage| Box::pin(resumptions(stage)), |stage| Box::pin(watches::resumptions(stage, false))),
+    (
+        "native watches resume",
+        |stage| Box::pin(resumptions(stage)),
+        |stage| Box::pin(watches::resumptions(stage, false)),
+    ),
     ("native events", |stage| Box::pin(one_prefix(stage)), |stage| Box::pin(watches::one_prefix(stage))),
 ];
 
@@ -80,7 +84,8 @@ async fn keep_alives(stage: &Stage) -> Result<u64> {
     let client = connect(stage).await?;
     let grant = async |_| Ok(client.grant_lease(Duration::from_secs(600)).await?.result.id);
     let leases = many(stage.size(LEASES), grant).await?;
-    let renew = async |call: usize| Ok(client.keep_alive(*leases.get(call % leases.len()).context("no lease")?).await?);
+    let renew =
+        async |call: usize| Ok(client.keep_alive(*leases.get(call % leases.len()).context("no lease")?).await?);
     stage.measure(many(4 * leases.len(), renew)).await
 }
 
