@@ -25,7 +25,7 @@ const GROUPS: [(&str, System, &str); 3] = [
 pub(crate) const METHOD: &str = "Each row is raftd's CPU time for one feature, divided by that of etcd or of a Redis with `appendfsync always`, and the worst comes first.\n\
     Each measurement has one new server, with its files in memory, so that no disk hides the feature. A usual size is 3,000 keys for etcd,\n\
     6,000 elements for Redis, or some hundred watches, leases or connections; `tests/bench/load/src/features` has the work of each row. The last\n\
-    column is the ratio of peak memory at the larger size. Most measurements take milliseconds, so a ratio may vary by half between two runs.";
+    column is the ratio of peak memory at the larger size. Most measurements take milliseconds, so a ratio may vary twofold between two runs.";
 
 impl Bench {
     pub(crate) fn features(&self) -> Result<Vec<Point>> {

@@ -55,7 +55,7 @@ fn summary(results: &Results) -> Option<String> {
     for (label, part, at, figure, unit) in HEADLINES {
         let section = results.0.get(&part).filter(|section| section.setting == *run)?;
         let mut cells = vec![label.to_owned()];
-        for system in System::ALL {
+        for system in [System::Raftd, System::Etcd, System::Valkey] {
             let median = if system.has(part) { Some(section.median(system.name(), at, figure)?) } else { None };
             cells.push(unit.print(median));
         }
