@@ -156,8 +156,12 @@ impl WatchStream {
     /// first as a preview if it wants `previews`. It gets [`StreamMessage::Progress`] only if it wants `progress`.
     pub fn start_relayed(&mut self, request: KeysWatchRequest, previews: bool, progress: bool) -> WatchId {
         let KeysWatchRequest { keys, from, previous } = request;
-        let request = disguise::op_request(&OpRequest::RelayedWatch { keys, from, previous, previews, progress });
-        WatchId(self.post(request, Expected::Watch))
+        let request = if progress {
+            OpRequest::RelayedWatch { keys, from, previous, previews }
+        } else {
+            OpRequest::QuietWatch { keys, from, previous, previews }
+        };
+        WatchId(self.post(disguise::op_request(&request), Expected::Watch))
     }
 
     /// Ends a watch. Nothing more is delivered for it.

@@ -144,8 +144,11 @@ impl ApiCall {
                     }
                     (_, _) => Self::Read(AnyRead::Model(Box::new(read)), consistency),
                 },
-                OpRequest::RelayedWatch { keys, from, previous, previews, progress } => {
-                    Self::Watch { keys, from, previous, format: WatchFormat::Relayed { previews, progress } }
+                OpRequest::RelayedWatch { keys, from, previous, previews } => {
+                    Self::Watch { keys, from, previous, format: WatchFormat::Relayed { previews, progress: true } }
+                }
+                OpRequest::QuietWatch { keys, from, previous, previews } => {
+                    Self::Watch { keys, from, previous, format: WatchFormat::Relayed { previews, progress: false } }
                 }
                 OpRequest::Watch { keys, from, previous } => {
                     Self::Watch { keys, from, previous, format: WatchFormat::Model }

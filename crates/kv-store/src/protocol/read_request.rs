@@ -41,8 +41,6 @@ pub enum OpRequest {
         previous: bool,
         /// Whether a revision that takes several pushes is first sent as [`WatchPush::Preview`].
         previews: bool,
-        /// Whether it receives progress notifications while it is idle.
-        progress: bool,
     },
     /// Asks the node about itself.
     Inquiry(Inquiry),
@@ -56,6 +54,17 @@ pub enum OpRequest {
     EndTransfer(u64),
     /// Lets the node push so many more bytes to this connection. From the first such request on, its watches wait while it has none.
     Credit(u32),
+    /// Starts a [`Self::RelayedWatch`] that receives no progress notifications, and so costs nothing while it is idle.
+    QuietWatch {
+        /// As there.
+        keys: Keys,
+        /// Likewise.
+        from: Option<Revision>,
+        /// Likewise.
+        previous: bool,
+        /// Likewise.
+        previews: bool,
+    },
 }
 
 impl OpRequest {
@@ -94,8 +103,8 @@ impl Decoder<'_> {
             1 => OpRequest::Watch { keys: self.value()?, from: self.value()?, previous: self.value()? },
             2 => OpRequest::Progress,
             3 => {
-                let (keys, from, previous, previews, progress) = self.value()?;
-                OpRequest::RelayedWatch { keys, from, previous, previews, progress }
+                let (keys, from, previous, previews) = self.value()?;
+                OpRequest::RelayedWatch { keys, from, previous, previews }
             }
             4 => OpRequest::Inquiry(self.value()?),
             5 => OpRequest::ListAnnex(self.value()?, self.value()?),
@@ -103,6 +112,10 @@ impl Decoder<'_> {
             7 => OpRequest::Transfer(self.value()?),
             8 => OpRequest::EndTransfer(self.value()?),
             9 => OpRequest::Credit(self.value()?),
+            10 => {
+                let (keys, from, previous, previews) = self.value()?;
+                OpRequest::QuietWatch { keys, from, previous, previews }
+            }
             _ => return Err(Unreadable),
         })
     }

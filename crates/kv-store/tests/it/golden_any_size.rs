@@ -41,13 +41,7 @@ fn requests_of_any_size() {
         ("list", OpRequest::Read(list.clone(), Consistency::Lease)),
         (
             "relayed_watch",
-            OpRequest::RelayedWatch {
-                keys: range(),
-                from: Some(revision),
-                previous: false,
-                previews: true,
-                progress: false,
-            },
+            OpRequest::RelayedWatch { keys: range(), from: Some(revision), previous: false, previews: true },
         ),
     ] {
         assert_eq!(OpRequest::from_payload(&golden.check_bytes(name, &request.to_payload())), Some(Ok(request)));
@@ -67,6 +61,9 @@ fn requests_of_any_size() {
         restore(Limits::default(), golden.check_bytes("snapshot", &snapshot(&shop.store)).chunks(1)).unwrap();
     restored.raise_feature_level(ANY_SIZE_LEVEL);
     assert_eq!(restored, shop.store);
+
+    let quiet = OpRequest::QuietWatch { keys: range(), from: Some(revision), previous: false, previews: true };
+    assert_eq!(OpRequest::from_payload(&golden.check_bytes("quiet_watch", &quiet.to_payload())), Some(Ok(quiet)));
     golden.end();
 }
 

@@ -401,8 +401,7 @@ fn a_token_ends_with_its_password_and_is_ignored_without_users() {
 fn only_a_watch_of_an_etcd_client_outlasts_the_password() {
     let keys = Keys::Key("k".into());
     let plain = OpRequest::Watch { keys: keys.clone(), from: None, previous: false }.to_payload();
-    let of_etcd =
-        OpRequest::RelayedWatch { keys, from: None, previous: false, previews: false, progress: false }.to_payload();
+    let of_etcd = OpRequest::RelayedWatch { keys, from: None, previous: false, previews: false }.to_payload();
 
     for (is_relayed, watch, outlasts) in
         [(false, &plain, false), (false, &of_etcd, false), (true, &plain, false), (true, &of_etcd, true)]

@@ -236,10 +236,7 @@ impl World {
             }
             &Target::Relayed { from: start, previews } => {
                 let keys = Keys::Prefix(table::PREFIX.into()).resumed_at(start.into());
-                (
-                    RequestBody::Write,
-                    OpRequest::RelayedWatch { keys, from, previous, previews, progress: true }.to_payload(),
-                )
+                (RequestBody::Write, OpRequest::RelayedWatch { keys, from, previous, previews }.to_payload())
             }
         };
         self.send_of_watcher(watcher, link, body, payload);
