@@ -11,7 +11,7 @@ import { coloured, folded } from '../../crates/server/view/page/playground/rust.
 import { Stage } from '../../crates/server/view/page/stories/stage.js';
 import { codeOf } from '../../crates/server/view/page/text/code.js';
 import { wordsOf } from './support/claims.js';
-import { examineCaption, LESSON_CLAIMS } from './support/lesson-claims.js';
+import { examineCaption, examineMarks, LESSON_CLAIMS } from './support/lesson-claims.js';
 import { clusterOf, excerpts, mutants } from './support/playground.js';
 
 const FRAME_SECONDS = 1 / 30;
@@ -66,6 +66,18 @@ test('every sentence of a lesson is true in every frame that shows it', async (t
   assert.equal(untruths.size, 0, [...untruths].join('\n'));
   const unused = LESSON_CLAIMS.filter((claim) => !made.has(claim)).map(({ form }) => form);
   assert.deepEqual(unused, []);
+});
+
+test('what a lesson lights, strikes out or judges has happened in its film, and no term is skipped', async () => {
+  const faults = new Set();
+  await playCourse((step) => {
+    const times = framesOf(step);
+    for (const time of times) {
+      step.view.player.seek(time);
+      for (const fault of examineMarks(step.lesson, step.view, times[0], time)) faults.add(`${step.name}: ${fault}`);
+    }
+  });
+  assert.deepEqual([...faults], []);
 });
 
 test('each line of a lesson is found to be false if it appears at the start of its film', async () => {
@@ -130,7 +142,7 @@ test('the diagram of the roles has each running server in its box, and lights th
     const { history } = recording;
     const events = history.events.filter(({ t }) => lesson.lines[0].t <= t && t <= lesson.until);
     for (const { t, type, node, from, role, cause } of events.filter(({ type }) => /role|fault|state/.test(type))) {
-      const labels = labelsIn(drawRoles(history, t));
+      const labels = labelsIn(drawRoles(history, t, lesson.since));
       const running = [...history.worldAt(t).servers.values()].filter(({ process }) => process === 'running');
       for (const box of ['follower', 'candidate', 'leader']) {
         const servers = running.filter((one) => one.role.endsWith(box)).map(({ id }) => `n${id}`);

@@ -2,6 +2,7 @@
 //
 // A report of an event needs that event between the start of the film and the frame. A state must hold in the frame.
 
+import { drawRoles } from '../../../crates/server/view/page/course/roles.js';
 import { callAt, valueOn } from '../../../crates/server/view/page/model/following.js';
 import { motionAt } from '../../../crates/server/view/page/model/motion.js';
 import { check, compile, Facts, lastOf, wordsOf, wrongLooks } from './claims.js';
@@ -44,6 +45,8 @@ class Frame extends Facts {
   nextIndex = () => this.world.leader().followers.get(1).next;
   /** The servers that have the entry of a value on disk. */
   keepers = (value) => this.all.filter((one) => this.stores(one, this.entryOf(value)));
+  /** Whether a term has a leader at any time. */
+  isWon = (term) => this.history.events.some((one) => one.role === 'leader' && one.term === term);
   isDown = (server) => server.process === 'killed';
   before = (event) => this.history.worldAt(event.t - 1).server(event.node);
   /** Whether a server has just replaced the entry of a value. */
@@ -159,7 +162,7 @@ export const LESSON_CLAIMS = compile({
   '^Only the request of S reaches S, which votes': (f, candidate, s) =>
     f.voted(s, candidate) && !f.heard(s, f.n(3), /^RequestVote$/),
   '(?:its own, |^)S wins(?: the election itself| term \\d)?[.,]': (f, s) => f.became(s, 'leader'),
-  '^S wins term N': (f, s, term) => f.became(s, 'leader', term),
+  '^(?:Then )?S wins term N': (f, s, term) => f.became(s, 'leader', term),
   '^(?:Then |But )?S (?:crashes|dies)': (f, s) => f.died(s),
   'in reach of S, and has forgotten its vote': (f, s) =>
     f.reaches(f.n(2), s) && f.saw(f.n(2), 'state', ({ vote }) => vote === undefined),
@@ -219,8 +222,12 @@ export const LESSON_CLAIMS = compile({
     f.saw(s, 'role', ({ from, cause }) => from === 'pre-candidate' && cause === 'no_outcome'),
   '^After a second, no server has got beyond the pre-vote': (f) =>
     f.t - f.shown[0].t >= 1_000_000 && f.sent(undefined, 'PreVote') && !f.became(undefined, 'candidate'),
-  '^Without the delay, S wins, and x is still V': (f, s, value) =>
-    f.world.delays.size === 0 && f.became(s, 'leader') && f.value(s) === value,
+  '^Without the delay': (f) => f.world.delays.size === 0,
+  'L split the vote of term N': (f, rivals, term) =>
+    rivals.every((one) => f.became(one, 'candidate', term)) &&
+    f.sent(undefined, 'RequestVoteReply', ({ cause }) => cause === 'voted') &&
+    !f.isWon(term),
+  '^Then S wins .*, and x is still V': (f, s, value) => f.value(s) === value,
 
   // No majority.
   '^This cluster has five, so a majority is three': (f) => f.n(1).members.voters.length === 5,
@@ -351,6 +358,31 @@ const GENERAL = [
   'The Raft paper has',
   'Now try to break them',
 ];
+
+/** Returns what the picture points out in a frame of a film with some start, although the film has not shown it. */
+export function examineMarks(lesson, view, start, t) {
+  const frame = new Frame(view, start, t, lesson.caption);
+  const text = wordsOf(lesson.lines.map((line) => line.text.source).join(' '));
+  const faults = [];
+
+  const [, arrow, box] = drawRoles(frame.history, t, lesson.since).source.match(/"(\w+ to (\w+)):[^"]*taken"/) ?? [];
+  const isOfArrow = ({ from, role }) => `${from} to ${role}`.replaceAll('pre-', '') === arrow;
+  // The lesson on elections skips the pre-vote, and tells of the change instead.
+  const isTold = arrow === 'follower to candidate' && text.includes('becomes a candidate');
+  const takers = frame.all.filter((one) => one.role.endsWith(box) && (isTold || frame.saw(one, 'role', isOfArrow)));
+  if (arrow && takers.every(frame.isDown)) faults.push(`“${arrow}” is lit`);
+
+  const { flights } = motionAt(view.recording, frame.world, t);
+  const awaitsEntries = (id) => flights.some(({ message }) => message.to === id && 'entries' in message.body);
+  if (awaitsEntries(view.player.moment?.strikes?.node)) faults.push('entries are struck before the message arrives');
+  if (!lesson.hidden.includes('verdicts') && awaitsEntries(lesson.checked))
+    faults.push('the check has a verdict before the message arrives');
+
+  const skipped = frame.saw(undefined, 'role', ({ role, term }) => role === 'candidate' && !frame.isWon(term));
+  if (skipped && !text.toLowerCase().includes(`term ${skipped.term}`))
+    faults.push(`term ${skipped.term} passes without a leader, and without a word`);
+  return faults;
+}
 
 /** Returns the claims that a lesson's text makes at a time of a film with some start, and what is wrong with it. */
 export function examineCaption(caption, view, start, t) {

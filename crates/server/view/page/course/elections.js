@@ -44,7 +44,7 @@ export async function election(lesson) {
             fills up with its votes.`,
         ],
       ],
-      { until: requesting, code: ['request_votes'] },
+      { since: timeout, until: requesting, code: ['request_votes'] },
     ),
     'Count the votes',
   );
@@ -216,13 +216,15 @@ export async function timing(lesson) {
   );
 
   const healed = lesson.cause('heal');
+  const split = lesson.splitVote(healed);
   const won = lesson.victory(healed);
   return lesson.play(
     [
       [healed, html`T must far exceed the broadcast time, by ten times or more.`],
+      [split.t, html`Without the delay, ${chips([2, 3], cluster.world)} split the vote of term ${split.message.term}.`],
       [
         won.t,
-        html`Without the delay, ${stage.chip(won.node)} wins, and ${quoted('x')} is still ${quoted('A')}: bad timing can stop
+        html`Then ${stage.chip(won.node)} wins term ${won.term}, and ${quoted('x')} is still ${quoted('A')}: bad timing can stop
           Raft, but never makes it wrong. T should be no longer than needed, since clients wait for a timeout when a leader dies.`,
       ],
     ],

@@ -116,8 +116,8 @@ async function failCheck(lesson, oldLeader) {
     'Let n1 check',
   );
 
-  lesson.reveal('verdicts');
   const rejected = lesson.first('send', elected, ({ message }) => message.kind === 'AppendEntriesReply');
+  lesson.reveal('verdicts', rejected.t);
   const rejecting = lesson.halfWay('AppendEntriesReply', elected);
   const ownTerm = termAt(cluster.history.worldAt(rejected.t).server(1), prev.index);
   await stage.ask(
@@ -163,18 +163,19 @@ async function passCheck(lesson, strays, rejecting) {
     'Let n1 check again',
   );
 
-  lesson.reveal('verdicts');
   const replaced = lesson.first('append', rejecting, ({ node }) => node === 1);
   const conflict = between(cluster.history.moments, rejecting, replaced.t).find(({ strikes }) => strikes);
   if (!conflict) throw new Error('the conflict did not happen');
+  lesson.reveal('verdicts', conflict.t);
   await stage.ask(
     lesson.play(
       [
+        [resending, html`Does ${stage.chip(1)} have that entry?`],
         [
-          resending,
-          html`${stage.chip(1)} has entry ${prev.index} with term ${prev.term}, so this time the check passes.`,
+          conflict.t,
+          html`${stage.chip(1)} has entry ${prev.index} with term ${prev.term}, so this time the check passes. The leader’s log
+            wins, so ${listed(strays.map(struckTile))} are struck out.`,
         ],
-        [conflict.t, html`The leader’s log wins, so ${listed(strays.map(struckTile))} are struck out.`],
       ],
       { code: ['replace_entries'] },
     ),

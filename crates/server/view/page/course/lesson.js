@@ -31,10 +31,10 @@ const PARTS = /** @type {const} */ ([
 const PATIENCE_MS = 3_000;
 
 export class Lesson {
-  /** @type {string[]} */
-  hidden = [];
   /** The text of the current step. @type {Line[]} */
   lines = [];
+  /** Where the events of the step begin. Earlier ones have only set its scene, and are not pointed out. */
+  since = Infinity;
   /** Where the film of the step ends. Absent while the picture repeats the heartbeats. @type {number | undefined} */
   until;
   /** The excerpts of the source that have decided what the step shows. @type {string[] | undefined} */
@@ -45,6 +45,8 @@ export class Lesson {
   checked;
   /** @type {(ShownCall & {response: EventOf<'response'>})[]} */
   #reads = [];
+  /** The last part of the picture that is shown, and from when on. @type {{part: Part, t: number}} */
+  #revealed = { part: 'verdicts', t: -Infinity };
   #simulation;
 
   /** @param {Stage} stage @param {Simulation} simulation @param {Section} section */
@@ -57,6 +59,13 @@ export class Lesson {
 
   get now() {
     return this.cluster.history.end;
+  }
+
+  /** The parts that the picture does not show yet. */
+  get hidden() {
+    const { part, t } = this.#revealed;
+    const isDue = t <= this.cluster.view.player.t;
+    return PARTS.slice(PARTS.indexOf(part) + (isDue ? 1 : 0));
   }
 
   /** Whether the film of the step has reached its end. */
@@ -78,9 +87,9 @@ export class Lesson {
     return read && t < read.response.t ? { request: read.request } : read;
   }
 
-  /** Shows the parts of the picture up to this one. @param {Part} part */
-  reveal(part) {
-    this.hidden = PARTS.slice(PARTS.indexOf(part) + 1);
+  /** Shows the parts of the picture up to this one. @param {Part} part @param {number} t when the film shows that last one */
+  reveal(part, t = -Infinity) {
+    this.#revealed = { part, t };
   }
 
   /** Starts a cluster that n1 leads, and writes values. @param {number} servers @param {string[]} values */
@@ -137,6 +146,11 @@ export class Lesson {
     return this.first('role', from, ({ role }) => role === 'leader');
   }
 
+  /** Returns the first vote after a time that is denied because it was given to a rival. @param {number} from */
+  splitVote(from) {
+    return this.first('send', from, ({ message }) => message.kind === 'RequestVoteReply' && message.cause === 'voted');
+  }
+
   /** Returns when the first message of a kind to arrive is half way. @param {string} kind @param {number} from */
   halfWay(kind, from) {
     const arrival = this.first('receive', from, ({ message }) => message.kind === kind);
@@ -162,10 +176,12 @@ export class Lesson {
   /**
    * Plays a film, in which each line of the text appears at its time and then stays. Returns the whole text.
    * @param {[t: number, text: Markup][]} lines in order of time; the film begins with the first
-   * @param {{until?: number, code?: string[]}} [options] the film ends with the last line, or else at `until`
+   * @param {{since?: number, until?: number, code?: string[]}} [options] the film ends with the last line, or else at
+   *   `until`; `since` is the time of an event before the film that the text tells of
    */
-  play(lines, { until = lines[lines.length - 1][0], code } = {}) {
+  play(lines, { since = lines[0][0], until = lines[lines.length - 1][0], code } = {}) {
     this.lines = lines.map(([t, text]) => ({ t, text }));
+    this.since = since;
     this.until = until;
     this.code = code;
     this.replay();

@@ -77,12 +77,14 @@ export async function lostMajority(lesson) {
 
   lesson.isAboutRoles = false;
   const back = lesson.first('state', lesson.run('restart:4')).t;
+  const split = lesson.splitVote(back);
   const won = lesson.victory(back);
   await stage.ask(
     lesson.play(
       [
         [back, html`${stage.chip(4)} returns without ${B}, and three servers are a majority again.`],
-        [won.t, html`${stage.chip(won.node)} wins term ${won.term}.`],
+        [split.t, html`${chips([1, 2], cluster.world)} split the vote of term ${split.message.term}.`],
+        [won.t, html`Then ${stage.chip(won.node)} wins term ${won.term}.`],
         [
           lesson.first('apply', won.t, ({ node, index }) => node === 4 && index >= third.entries[0].index).t,
           html`${stage.chip(4)} catches up, and ${B} is not lost. ${C} is committed too, although its client got an error.`,

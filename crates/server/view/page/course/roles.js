@@ -2,7 +2,7 @@
 //
 // The paper has no pre-candidate. Its timer has run out and it wants to lead, so it stands with the candidates.
 
-/** @import {EventOf, Role} from '#model/format' */
+/** @import {Event, EventOf, Role} from '#model/format' */
 /** @import {History} from '#model/history' */
 /** @import {Server} from '#model/world' */
 import { MILLISECOND } from '#model/format';
@@ -45,17 +45,24 @@ const boxOf = (role) => (role === 'pre-candidate' ? 'candidate' : role);
 /** @type {(change: EventOf<'role'>) => string} */
 const arrowOf = ({ from, role }) => `${boxOf(from)} to ${boxOf(role)}`;
 
-/** @param {History} history @param {number} t */
-export function drawRoles(history, t) {
+/** Returns the latest change of a role, while its server is still in that box. @param {Event[]} events @param {Server[]} running */
+function latestChange(events, running) {
+  // Winning the pre-vote is no step of the paper's diagram, and neither is a follower's change of term.
+  const change = events
+    .filter((event) => event.type === 'role')
+    .findLast((event) => event.cause !== 'pre_vote_won' && arrowOf(event) in ARROWS);
+  const server = running.find(({ id }) => id === change?.node);
+  return change && server && boxOf(server.role) === boxOf(change.role) ? change : undefined;
+}
+
+/** @param {History} history @param {number} t @param {number} since an earlier change is not lit */
+export function drawRoles(history, t, since) {
   const running = history
     .worldAt(t)
     .shown()
     .filter((server) => !isDown(server));
-
-  // Winning the pre-vote is no step of the paper's diagram, and neither is a follower's change of term.
-  const change = between(history.events, t - AFTERGLOW, t)
-    .filter((event) => event.type === 'role')
-    .findLast((event) => event.cause !== 'pre_vote_won' && arrowOf(event) in ARROWS);
+  const recent = between(history.events, t - AFTERGLOW, t).filter((event) => event.t >= since);
+  const change = latestChange(recent, running);
 
   const arrows = Object.entries(ARROWS).map(([name, { line, head, x, y, why }]) => {
     const isLit = change !== undefined && arrowOf(change) === name;

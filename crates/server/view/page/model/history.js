@@ -117,7 +117,7 @@ export class History {
     if (event.type === 'gone' || event.type === 'receive') this.#followLane(event.t, this.world.server(event.peer));
 
     const prelude = this.#narrator.foretell(event, before, (t) => this.worldAt(t));
-    if (prelude) this.film.mark(prelude.t);
+    if (prelude) this.#showPrelude(prelude.t, event);
     if (this.#narrator.retract(event, this.world)) this.film.mark(event.t);
     const moment = this.#narrator.tell(event, before, this.world);
     if (moment) this.film.mark(moment.t);
@@ -127,6 +127,14 @@ export class History {
     if (!moment && (isFutile || !NOTABLE.has(event.type))) return;
     this.#highlight(event);
     if (event.type === 'request' || event.type === 'response') this.clients.push(event);
+  }
+
+  /** Gives room in the film to a moment just before an event. @param {number} t @param {Event} event */
+  #showPrelude(t, event) {
+    this.film.mark(t);
+    // The film stretches that microsecond, so entries would be struck out by a message that is still far away.
+    const cause = this.#causes.get(event.node);
+    if (event.type === 'append' && cause?.received === event.t) cause.foretold = t;
   }
 
   /** The error of a write that is shown is not futile: without it, its client would seem to wait forever. @param {Event} event */

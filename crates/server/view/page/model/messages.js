@@ -13,6 +13,7 @@ import { isDown, lookOf } from '#model/world';
  * @property {number} to
  * @property {Body} body
  * @property {number} [received]
+ * @property {number} [foretold] when the picture shows what it causes, if that is before it is received
  * @property {string} [obstacle] why it is lost, unless it is received after all
  * @property {number} [dropped] when a fault dropped it, unless it is received after all
  * @property {boolean} [isUnobserved] whether its receiver was not recorded when it may have arrived

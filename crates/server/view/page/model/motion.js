@@ -30,8 +30,8 @@ const CANDIDATES = 400;
 const hasTimer = (server) => !['leader', 'down', 'unknown'].includes(lookOf(server));
 
 /** @param {Message} message @param {Film} film @param {number} x the place of the playhead */
-function progressOf({ t, received, dropped }, film, x) {
-  const [start, end] = [film.at(t), received ?? dropped];
+function progressOf({ t, foretold, received, dropped }, film, x) {
+  const [start, end] = [film.at(t), foretold ?? received ?? dropped];
   if (end === undefined) return (x - start) / UNTIMED;
   // A message that was dropped on purpose stays in sight for the sentence about it.
   return x < film.at(end) ? (x - start) / (film.at(end) - start) : 1 + (x - film.at(end)) / DROP_SLOWNESS;
@@ -49,10 +49,10 @@ export function motionAt({ history, timing }, world, t, isPlaying) {
   const [x, [from, to]] = [film.at(t), film.stretchAt(t)];
   const count = countUntil(messages, t);
   const flights = messages.slice(Math.max(0, count - CANDIDATES), count).flatMap((message) => {
-    const { received, isRoutine } = message;
+    const { foretold, received, isRoutine } = message;
     // While quiet time rushes past, single heartbeats would only flicker.
     if (isRoutine && (received === undefined || (isPlaying && to.t - from.t > QUIET))) return [];
-    if (received !== undefined && received <= t) return [];
+    if (received !== undefined && (foretold ?? received) <= t) return [];
     const [progress, loss] = [progressOf(message, film, x), lossOf(message, history.end)];
     return progress < (loss ? LINGER : 1) ? [{ message, progress, loss }] : [];
   });

@@ -211,7 +211,7 @@ class Playground {
   #drawCourse() {
     const { story, stage } = this.#panel.guide.current ?? {};
     const lesson = stage?.lesson;
-    show('roles', html`${lesson && drawRoles(this.#cluster.history, this.#view.player.t)}`);
+    show('roles', html`${lesson && drawRoles(this.#cluster.history, this.#view.player.t, lesson.since)}`);
     element('view').classList.toggle('about-roles', lesson?.isAboutRoles === true);
     this.#code.draw(story?.kind === 'lesson' ? `${story.name} ${stage?.step}` : undefined);
   }
