@@ -219,6 +219,58 @@ describe('the playground', NEEDS_BROWSER, () => {
     await reader.sees('#explanation', /finds 1 on n1, n2 and n3/);
   });
 
+  test('leaves the address alone from the moment at which the reader goes back', async (t) => {
+    const reader = await Reader.open(t, browser, 'about:blank');
+    const { page } = reader;
+    // The page's timer fires at the worst moments: when the address has changed, and the page is not loaded again yet.
+    await page.addInitScript(() => {
+      window.setInterval = (tick) => {
+        for (const type of ['popstate', 'hashchange', 'beforeunload']) addEventListener(type, tick);
+      };
+    });
+    await page.goto(`${pathToFileURL(FILE)}#do=wait:400,crash:1,wait:400&t=300000`);
+    await reader.write('x', '1', 'n1');
+
+    await Promise.all([page.waitForEvent('load'), page.evaluate(() => history.back())]);
+    assert.match(page.url(), /crash:1,wait:400&t=300000$/);
+  });
+
+  test('keeps the fate of each failed write in sight, whatever is done next', async (t) => {
+    const actions = 'timeout:1,wait:400,cut:1-2:1-3,set:2:x:B,set:1:x:C,wait:1000,heal,wait:1000';
+    const reader = await open(t, `#seed=1&do=${actions}`);
+    const fates = /to C got an error. Its write never takes effect.*to B got an error. Its write was lost on its way/;
+    await reader.click(/^Live$/);
+    assert.match(await reader.text('#explanation'), fates);
+
+    await reader.write('x', 'D', 'n2');
+    for (const name of [/^Live$/, /^Read$/, /^Live$/]) {
+      await reader.click(name);
+      assert.match(await reader.text('#explanation'), fates);
+    }
+  });
+
+  for (const servers of [3, 5]) {
+    test(`keeps all ${servers} logs above the bottom bar of a phone, however its buttons and remarks wrap`, async (t) => {
+      const reader = await open(t, `#seed=1&servers=${servers}`, SCREENS.phone);
+      const steps = {
+        'at first': () => {},
+        'after a cut': () => reader.onServer('leader', 'Cut off'),
+        'after a write': () => reader.click('Write and follow'),
+        'with the menu of the cluster': () => reader.click('Cluster…'),
+      };
+      for (const [step, act] of Object.entries(steps)) {
+        await act();
+        for (const width of [360, 430, 390]) {
+          await reader.page.setViewportSize({ width, height: 720 });
+          // One frame finds the new width, and the next draws for it.
+          await reader.text('#logs');
+          assert.deepEqual(await reader.outOfSight(), [], `${step}, at ${width}`);
+          assert.deepEqual(await reader.covered('#logs > .chip, #logs .cell'), [], `${step}, at ${width}`);
+        }
+      }
+    });
+  }
+
   for (const [screen, options] of Object.entries(SCREENS)) {
     test(`keeps seven servers, their logs and the sentence in sight during every action on a ${screen}`, async (t) => {
       const reader = await open(t, '#servers=7', options);

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { fatesAt } from '../../crates/server/view/page/model/following.js';
 import { Recording } from '../../crates/server/view/page/model/recording.js';
 import { audit } from '../../crates/server/view/page/playground/challenges.js';
 import { explain } from '../../crates/server/view/page/text/explanations.js';
@@ -46,6 +47,19 @@ function untoldWrites({ history }) {
     return !told || told.includes('has taken effect') !== hasEffect;
   });
   return untold.map(({ request }) => request.command.value);
+}
+
+/** Ends all faults, and returns the fates that the page leaves open although no message is on its way any more. */
+async function openFates(cluster) {
+  const { backend, history } = cluster;
+  backend.run('heal');
+  for (const { id, process } of cluster.world.shown()) {
+    if (process !== 'running') backend.run(`${process === 'paused' ? 'resume' : 'restart'}:${id}`);
+  }
+  await backend.runAll(['wait:3000']);
+
+  const fates = fatesAt(history, history.end).map(({ text }) => text.source);
+  return fates.filter((fate) => fate.includes('may yet take effect'));
 }
 
 /** Yields all that the page says at each step of the replay, and at a random time before the next. */
@@ -94,6 +108,7 @@ test('an action happens at the moment shown, every sentence is true, every fate 
       for (const claim of claims) made.add(claim);
       for (const fault of faults) untruths.set(fault.replace(/\d+/g, ''), `${fault} in ${link}&t=${facts.t}`);
     }
+    assert.deepEqual(await openFates(cluster), [], link);
   }
   t.diagnostic(`${count} sentences, with ${made.size} of ${CLAIMS.length} kinds of claims`);
   assert.equal(untruths.size, 0, [...untruths.values()].join('\n'));

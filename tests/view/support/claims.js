@@ -212,6 +212,7 @@ export const CLAIMS = compile({
     f.failureOf(f.writeOf(value)) === failure || (failure === 'no answer' && f.wasStalled(f.writeOf(value))),
   'to N got .* Its write has reached no log, and never': (f, value) => !f.writeOf(value).entry,
   'to N got .* no leader has appended it so far': (f, value) => !(f.writeOf(value).appended <= f.t),
+  'to N got .* (?:lost on its way to the leader|did not append it), and never': (f, value) => !f.writeOf(value).entry,
   'to N got .* a leader can still commit entry E': (f, value, entry) =>
     f.isEntryOf(value, entry) && !f.isCommitted(entry),
   'to N got .* has taken effect all the same: entry E': (f, value, entry) =>

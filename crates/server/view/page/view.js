@@ -14,7 +14,7 @@ import { drawLogs } from '#draw/logs';
 import { drawServers, drawTimers } from '#draw/ring';
 import { Timeline } from '#draw/timeline';
 import { drawTraffic } from '#draw/traffic';
-import { callAt } from '#model/following';
+import { callAt, fatesAt } from '#model/following';
 import { motionAt, queued, Stroboscope } from '#model/motion';
 import { codeLink } from '#text/code';
 import { explain, explainKey } from '#text/explanations';
@@ -166,7 +166,6 @@ export class View {
     const strikes = player.mode === 'live' ? undefined : player.moment?.strikes;
     element('logs').style.setProperty('--columns', String(count));
     element('logs').classList.toggle('compact', isNarrow || layout.places.size > 3);
-    element('view').style.setProperty('--servers', String(layout.places.size));
     element('view').classList.toggle('crowded', layout.places.size > 3);
     show('logs', drawLogs(world, { count, digits, picked, followed, strikes, checked: this.caption?.checked }));
 
@@ -175,6 +174,7 @@ export class View {
     this.#drawExplanation(world, explained);
     this.#drawRemark();
     this.#drawTransport();
+    measureDesk();
     if (this.#widths.film > 0) this.timeline.draw(this.recording.history, player.t, this.#widths.film);
   }
 
@@ -206,24 +206,18 @@ export class View {
     const sentence = explained ?? (this.followed && !this.caption ? explainKey(this.followed, world) : undefined);
     const source = sentence?.section && html`${cited(sentence.section)}${sentence.logged && ` · ${sentence.logged}`}`;
     const code = sentence?.code && this.code && codeLink(this.code);
-    const fate = sentence && !explained && this.#fate();
+    const fates = explained || this.caption ? [] : this.#fates();
+    const [latest, ...earlier] = fates.map(({ text }) => html`<p>${text}</p>`);
     show(
       'explanation',
-      html`${fate && html`<p>${fate.text}</p>`}${sentence && html`<p>${sentence.text} ${code}</p>`}${source && html`<p class="soft">${source}</p>`}`,
+      html`${latest}${sentence && html`<p>${sentence.text} ${code}</p>`}${source && html`<p class="soft">${source}</p>`}${earlier}`,
     );
   }
 
-  /** The client in the picture knows only of its failure, so what became of its write stays in sight beside it. */
-  #fate() {
-    const { followed, player } = this;
-    const { history } = this.recording;
-    const call = followed && callAt(followed, history, player.t);
-    // A server that was paused may still report success.
-    if (!call || (call.response && !call.response.error)) return undefined;
-
-    const fate = history.moments.findLast(({ t, request }) => request === call.request && t <= player.t);
-    const isAbove = player.mode !== 'live' && fate === player.moment;
-    return isAbove ? undefined : fate;
+  /** A client knows only of its failure, so what became of its write stays in sight, unless it is the sentence above. */
+  #fates() {
+    const { mode, moment, t } = this.player;
+    return fatesAt(this.recording.history, t).filter((fate) => mode === 'live' || fate !== moment);
   }
 
   #drawRemark() {
@@ -246,4 +240,10 @@ export class View {
     position.valueAsNumber = film.at(t) / (film.length || 1);
     position.ariaValueText = clock(this.recording, t, 6);
   }
+}
+
+/** Tells the style sheet how much room the logs need on a phone. That depends on the font, and on where lines break. */
+function measureDesk() {
+  const heights = ['story', 'controls', 'logs', 'remark'].map((id) => ({ id, height: element(id).offsetHeight }));
+  for (const { id, height } of heights) element('view').style.setProperty(`--${id}-height`, `${height}px`);
 }

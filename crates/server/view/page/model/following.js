@@ -1,4 +1,4 @@
-// The key that the reader follows: its value on each server, and the latest request to write it.
+// The key that the reader follows: its value on each server, the latest request to write it, and the writes that have failed.
 //
 // The log of real servers holds requests, not their results. A `set` changes nothing if it is a retry, if its condition
 // fails, or if the store refuses it, and no event says so. Only a read tells the value, and the log for how long it holds.
@@ -6,6 +6,7 @@
 /** @import {Command, EventOf} from '#model/format' */
 /** @import {History} from '#model/history' */
 /** @import {Server, World} from '#model/world' */
+/** @import {Moment} from '#text/narrator' */
 import { RECENT_CLIENTS } from '#model/history';
 import { between, countUntil } from '#model/sorted';
 
@@ -150,4 +151,24 @@ export function callAt({ key, since = -Infinity }, { clients, lanes, world }, t)
   // A real server that dies takes its unread events with it.
   const gaps = between(lanes.get(request.node) ?? [], request.t - 1, t).filter(({ hasGap }) => hasGap);
   return { request, isUnrecorded: hasDied || mayBeMerged || gaps.length > 0 };
+}
+
+/**
+ * Returns the last word up to a time on each write that has failed, the latest write first.
+ * @param {History} history
+ * @param {number} t
+ * @returns {Moment[]}
+ */
+export function fatesAt({ moments, clients }, t) {
+  /** @type {Map<EventOf<'request'>, Moment>} */
+  const fates = new Map();
+  for (const moment of moments) if (moment.request && moment.t <= t) fates.set(moment.request, moment);
+
+  // A server that was paused may still report success.
+  const hasSucceeded = (/** @type {EventOf<'request'>} */ request) => {
+    const next = between(clients, request.t, t).find(({ node, id }) => node === request.node && id === request.id);
+    return next?.type === 'response' && !next.error;
+  };
+  const failed = [...fates].filter(([request]) => !hasSucceeded(request));
+  return failed.sort(([a], [b]) => b.t - a.t).map(([, fate]) => fate);
 }

@@ -53,6 +53,8 @@ class Playground {
   #isOpening = true;
   /** The address stays as it came until the reader acts. */
   #hasActed = false;
+  /** The fragment that the page has opened, or written last. */
+  #address = '';
   /** Whether the link that is being opened has actions, from which a challenge goes on. */
   #resumes = false;
   /** The link of the cluster on which the current story has begun. @type {string | undefined} */
@@ -82,6 +84,7 @@ class Playground {
 
   /** @param {string} fragment */
   async open(fragment) {
+    this.#address = fragment;
     show('trouble', html`${this.#trouble()}`);
     try {
       await this.#follow(parseLink(fragment || `#story=${FIRST_LESSON}`));
@@ -157,8 +160,8 @@ class Playground {
   #keepFuture(undone) {
     const link = this.#link;
     if (!link) return;
-    history.replaceState(null, '', `${link}&t=${this.#view.player.t}`);
-    history.pushState(null, '', link);
+    this.#writeAddress('replaceState', `${link}&t=${this.#view.player.t}`);
+    this.#writeAddress('pushState', link);
     if (undone > 0)
       this.#complaint =
         'You acted in the past, which undid your later actions. The browser’s Back button restores them.';
@@ -176,8 +179,16 @@ class Playground {
 
     // The browser's Back button leads to the previous lesson or story.
     const storyOf = (/** @type {string} */ fragment) => new URLSearchParams(fragment.slice(1)).get('story');
-    if (location.hash && storyOf(address) === storyOf(location.hash)) history.replaceState(null, '', address);
-    else history.pushState(null, '', address);
+    const isSameStory = location.hash && storyOf(address) === storyOf(location.hash);
+    this.#writeAddress(isSameStory ? 'replaceState' : 'pushState', address);
+  }
+
+  /** @param {'replaceState' | 'pushState'} method @param {string} address */
+  #writeAddress(method, address) {
+    // After Back, Forward or a link, this page runs on until it is loaded again. It must not overwrite where the reader is going.
+    if (location.hash !== this.#address) return;
+    history[method](null, '', address);
+    this.#address = location.hash;
   }
 
   /** Absent if the experiment is too long. */

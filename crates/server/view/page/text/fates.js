@@ -18,7 +18,10 @@ export function tellFate(write, world) {
 /** @param {Write} write @param {World} world @returns {Markup} */
 function outcomeOf({ entry, fate }, world) {
   if (fate === 'unsent') return html`Its write has reached no log, and never takes effect.`;
-  if (!entry) return html`Its write was forwarded, but no leader has appended it so far.`;
+  if (fate === 'lost') return html`Its write was lost on its way to the leader, and never takes effect.`;
+  if (fate === 'refused')
+    return html`Its write was forwarded to a server that did not append it, and never takes effect.`;
+  if (!entry) return html`Its write was forwarded, and may yet take effect: no leader has appended it so far.`;
   if (fate === 'committed')
     return html`Its write has taken effect all the same: entry ${tile(entry, world)} is committed.`;
   if (fate === 'undecided')
