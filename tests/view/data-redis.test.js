@@ -145,6 +145,8 @@ describe('Redis in the data browser', NEEDS_BROWSER, () => {
     await reader.sees('#value', /^000000 00 fe/);
     await choose(reader, 'empty string');
     await reader.sees('#value', /^nameless$/);
+    await reader.page.getByLabel('Search keys').fill('\\xff&');
+    await reader.sees('#tree', /^\\xff&\+# set, 1 member$/);
   });
 
   test('deletes a key or a folder, but only after a confirmation', async (t) => {

@@ -5,7 +5,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { fromText, nameOf } from '../../crates/raftd/page/bytes.js';
+import { fromName, fromText, nameOf, toUrl } from '../../crates/raftd/page/bytes.js';
 import { compare, differences } from '../../crates/raftd/page/diff.js';
 import { render } from '../../crates/raftd/page/value.js';
 import { launch, NEEDS_BROWSER, Reader } from './support/browser.js';
@@ -40,6 +40,14 @@ test('keys that differ only in blanks do not look alike', () => {
     keys.filter((key, place) => key === shown[place]),
     ['db', 'a b', 'a/b'],
   );
+});
+
+test('a name can be entered as it is shown', () => {
+  const parts = ['', ' ', '/', '\\', 'xff', 'x2d', 'u{20}', 'u{110000}', '\n', '\xff', fromText('ä\u202e')];
+  for (const key of parts.flatMap((a) => parts.flatMap((b) => parts.map((c) => a + b + c))))
+    assert.equal(fromName(nameOf(key)), key);
+  for (const plain of ['C:\\users\\x', 'by\\x2duuid'])
+    assert.deepEqual([nameOf(plain), fromName(plain)], [plain, plain]);
 });
 
 describe('the data browser', NEEDS_BROWSER, () => {
@@ -176,6 +184,30 @@ describe('the data browser', NEEDS_BROWSER, () => {
     assert.equal(await reader.page.locator('pre').textContent(), HTML);
   });
 
+  test('finds a key, and the history of a deleted one, by the name that it has shown', async (t) => {
+    const reader = await open(t);
+    for (const key of ['gone ', 'gone\\u{20}', 'gone\xff\n']) {
+      await reader.page.goto(`${new URL(cluster.url).origin}/data/#${toUrl(key)}`);
+      await reader.click('Create');
+      await draft(reader).fill(btoa(key));
+      await reader.click(/^Save$/);
+      await reader.sees('#outcome', /was saved/);
+      const name = await reader.text('#title');
+      await reader.page.getByLabel('Search keys').fill(name);
+      await reader.sees('#tree', /^gone\S+ \d+ B$/);
+      await reader.click('Delete key');
+      await reader.sees('#history', /^Deleted at/);
+
+      await reader.page.goBack();
+      await reader.click('New key');
+      await reader.page.getByLabel('Name of the key').fill(name);
+      await reader.click('Continue');
+      await reader.sees('#history', /^Deleted at/);
+      assert.equal(await reader.text('#history ins'), btoa(key));
+      await reader.click('Cancel');
+    }
+  });
+
   test('a user sees only the keys that it may read', async (t) => {
     for (const line of [
       'role add app',
@@ -202,7 +234,7 @@ describe('the data browser', NEEDS_BROWSER, () => {
     assert.doesNotMatch(await reader.text('#tree'), /007/);
   });
 
-  test('nothing that root has seen or typed is left after its password has changed', async (t) => {
+  test('nothing that root has seen or typed is left for the next user', async (t) => {
     const passwords = { RAFTCTL_PASSWORD: 'pässword', RAFTCTL_NEW_PASSWORD: 'new pässword' };
     const asRoot = (line) => cluster.raftctl(['--user', 'root', ...line.split(' ')], passwords);
     await asRoot('set salary hunter2');
@@ -213,6 +245,8 @@ describe('the data browser', NEEDS_BROWSER, () => {
     await draft(reader).fill('hunter3');
 
     await asRoot('user passwd root');
+    await reader.sees('#login-prompt', /return to your draft/);
+    await reader.click('Sign out root');
     await reader.sees('#login-prompt', /has users/);
     await reader.signIn('alice', 'pässword');
     await reader.sees('#tree', /config/);

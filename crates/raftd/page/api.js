@@ -26,7 +26,8 @@ export class Api {
   #connection;
   title = 'the key-value store';
   deletionNote = '“raftctl revert” can undo this while the history is kept.';
-  /** The store's revision; empty until it is loaded. */
+  /** Empty until it is loaded. */
+  revision = '';
   version = '';
   hasKeys = false;
 
@@ -37,8 +38,13 @@ export class Api {
 
   async load() {
     const { revision, items } = await this.#json('', 'list&keys&limit=1');
-    this.version = revision;
+    this.revision = revision;
     this.hasKeys = items.length > 0;
+  }
+
+  /** @param {string} rights */
+  update(rights) {
+    this.version = `${this.revision} ${rights}`;
   }
 
   /** @param {Bytes} key */

@@ -10,6 +10,9 @@ const DECEPTIVE = /[\p{Cc}\u061c\u200b\u200e\u200f\u2028-\u202e\u2066-\u2069\ufe
 /** In a name, also any other blank or format character, and a space that does not stand between two words. */
 const DECEPTIVE_IN_NAMES = /[^ \P{Z}]|[\p{Cf}\p{Default_Ignorable_Code_Point}]|(?<![^ /]) | (?![^ /])/gu;
 
+/** An escape as a name is shown with. Printable ASCII never needs one, so the `\x2d` in a name from systemd is none. */
+const ESCAPE = /\\x([0189a-f][0-9a-f]|7f)|\\u\{([0-9a-f]{1,5}|10[0-9a-f]{4})\}/gi;
+
 /** @param {Uint8Array} array @returns {Bytes} */
 export const fromArray = (array) => Array.from(array, (byte) => String.fromCharCode(byte)).join('');
 
@@ -60,8 +63,20 @@ export const visible = (text, kept = '') =>
 /** Any bytes as one line of text. @param {Bytes} bytes */
 export const lineOf = (bytes) => visible(toText(bytes) ?? bytes.replace(/[^ -~]/g, (byte) => `\\x${hexOf(byte)}`));
 
-/** A key as it is shown, so that it differs from the same key with more blanks. @param {Bytes} bytes */
-export const nameOf = (bytes) => lineOf(bytes).replace(DECEPTIVE_IN_NAMES, spelledOut);
+/** A key as it is shown, so that it differs from every other key. @param {Bytes} bytes */
+export function nameOf(bytes) {
+  // A key may itself contain what looks like an escape.
+  const unambiguous = bytes.replace(ESCAPE, (found) => spelledOut('\\') + found.slice(1));
+  return lineOf(unambiguous).replace(DECEPTIVE_IN_NAMES, spelledOut);
+}
+
+/** The reverse of `nameOf`, for a name that the user has entered. @param {string} name @returns {Bytes} */
+export const fromName = (name) =>
+  fromText(name).replace(ESCAPE, (_, byte, codePoint) =>
+    byte
+      ? String.fromCharCode(Number.parseInt(byte, 16))
+      : fromText(String.fromCodePoint(Number.parseInt(codePoint, 16))),
+  );
 
 /** @param {Bytes} bytes */
 export const toHex = (bytes) => Array.from(bytes, hexOf).join(' ');

@@ -29,6 +29,20 @@ export function button(className, action, ...children) {
   return made;
 }
 
+/** The first click of a double click may move another button under the pointer. The second one is not meant for that. */
+export function ignoreStrayClicks() {
+  /** @type {EventTarget | null} */
+  let firstTarget = null;
+  /** @param {MouseEvent} click */
+  const check = (click) => {
+    if (click.detail === 1) firstTarget = click.target;
+    if (click.detail <= 1 || click.target === firstTarget) return;
+    click.preventDefault();
+    click.stopPropagation();
+  };
+  addEventListener('click', check, { capture: true });
+}
+
 /** Changes a text only if it differs, so that a selection in it survives. @param {Node} node @param {string} text */
 export function setText(node, text) {
   if (node.textContent !== text) node.textContent = text;

@@ -2,6 +2,7 @@
 
 /** @import {Api, Change, Entry} from './api.js' */
 /** @import {Bytes} from './bytes.js' */
+/** @import {DraftFormat} from './editor.js' */
 import { nameOf } from './bytes.js';
 import { Failure } from './connection.js';
 import { element, setText } from './dom.js';
@@ -16,7 +17,7 @@ export class Selection {
   #history;
   /** @type {Entry | undefined} */
   #entry;
-  /** The store's revision when the history was loaded; nothing before the first time. @type {string | undefined} */
+  /** The store's version when the history was loaded; nothing before the first time. @type {string | undefined} */
   #loadedAt;
   /** Why the key cannot be read. */
   #denial = '';
@@ -24,6 +25,10 @@ export class Selection {
   /** @type {Editor | undefined} */
   #editor;
   #outcome = '';
+  /** A second write would be conditional on the version that the first one replaces, and so be refused. */
+  #isWriting = false;
+  /** The latest read. @type {Promise<void> | undefined} */
+  #reading;
 
   /** @param {Api} api @param {Bytes} key @param {boolean} wantsEditor @param {() => void} refresh */
   constructor(api, key, wantsEditor, refresh) {
@@ -38,14 +43,21 @@ export class Selection {
     return this.#editor?.isChanged ?? false;
   }
 
+  /** One read follows the other, so that a late response cannot replace a newer one. */
+  load() {
+    const read = () => this.#read();
+    this.#reading = this.#reading?.then(read, read) ?? read();
+    return this.#reading;
+  }
+
   /** Reads the key even if nothing has changed, since renewing a lease makes no revision. */
-  async load() {
-    const revision = this.keyspace.version;
+  async #read() {
+    const { version } = this.keyspace;
     try {
       const entry = await this.keyspace.get(this.key, this.#entry);
-      const isSame = entry ? entry.revision === this.#entry?.revision : !this.#entry && revision === this.#loadedAt;
+      const isSame = entry ? entry.revision === this.#entry?.revision : !this.#entry && version === this.#loadedAt;
       if (!isSame || !this.#loadedAt) await this.#history.load();
-      [this.#entry, this.#loadedAt, this.#denial] = [entry, revision, ''];
+      [this.#entry, this.#loadedAt, this.#denial] = [entry, version, ''];
     } catch (error) {
       if (!(error instanceof Failure && error.isAboutKey)) throw error;
       this.#history = new History(this.keyspace, this.key, (change) => this.#restore(change));
@@ -63,7 +75,9 @@ export class Selection {
     element('delete').hidden = !this.#entry;
     setText(element('edit'), this.#entry ? 'Edit' : 'Create');
     this.viewer.draw(this.#entry?.value);
-    this.#editor?.draw(this.#entry);
+    // The editor must not take the user's own write for another client's, or a key that cannot be read for a deleted one.
+    if (!this.#isWriting && !this.#denial) this.#editor?.follow(this.#entry);
+    this.#editor?.draw(this.#isWriting);
     this.#history.draw(this.#entry);
   }
 
@@ -81,42 +95,70 @@ export class Selection {
   }
 
   edit() {
+    // A write that succeeds closes the editor.
+    if (this.#isWriting) return;
     const isHex = element('value').classList.contains('hex') && !this.#wantsEditor;
-    [this.#editor, this.#wantsEditor, this.#outcome] = [new Editor(this.#entry, isHex), false, ''];
+    this.#editor = new Editor(this.#entry, isHex ? 'Hex' : 'Text');
+    this.#wantsEditor = false;
+    this.#outcome = '';
     this.draw();
     element('draft').focus();
   }
 
+  /** @param {DraftFormat} format */
+  convertDraft(format) {
+    if (!this.#editor || this.#isWriting) return;
+    this.#outcome = this.#editor.convert(format);
+    this.draw();
+    element('draft').focus();
+  }
+
+  /** Asks the user if there is a draft. */
+  mayDiscardDraft() {
+    return !this.hasDraft || confirm('Discard your draft?');
+  }
+
   cancel() {
-    [this.#editor, this.#outcome] = [undefined, ''];
+    if (this.#isWriting || !this.mayDiscardDraft()) return;
+    this.#editor = undefined;
+    this.#outcome = '';
     this.draw();
   }
 
   /** @param {boolean} overwrites whether to replace the other version that the user has been shown */
   async save(overwrites) {
-    if (!this.#editor) return;
-    const { value, ttl, base, shown } = this.#editor;
+    if (!this.#editor || this.#isWriting) return;
+    const { value, base, shown } = this.#editor;
     if (value === undefined) {
       this.#outcome = 'Not saved: each byte needs two hex digits.';
       return this.draw();
     }
-    if (await this.#write('saved', value, overwrites ? shown : base, ttl)) this.#editor = undefined;
-    this.#refresh();
+
+    const seen = overwrites ? shown : base;
+    const hasNothingToKeep = this.#editor.ttl === 'keep' && !seen;
+    const ttl = hasNothingToKeep ? this.#askForNewTtl() : this.#editor.ttl;
+    if (ttl !== undefined) await this.#write('saved', value, seen, ttl);
+  }
+
+  /** Returns nothing if the user declines. The key may be a lock, so it becomes permanent only if the user says so. */
+  #askForNewTtl() {
+    const situation = `${nameOf(this.key)} does not exist, so it has no expiry to keep.`;
+    return prompt(`${situation} Enter its time to live, or nothing if it is not to expire:`, '60s')?.trim();
   }
 
   /** Returns whether the key was deleted. */
   async delete() {
     const seen = this.#entry;
-    return confirm(`Delete ${nameOf(this.key)}?`) && (await this.#write('deleted', undefined, seen));
+    if (this.#isWriting || !confirm(`Delete ${nameOf(this.key)}?`)) return false;
+    return await this.#write('deleted', undefined, seen);
   }
 
   /** @param {Change} change */
   async #restore(change) {
+    if (this.#isWriting) return;
     const seen = this.#entry;
     const ttl = this.#askToRestore(change, seen);
-    if (ttl === undefined) return;
-    await this.#write('restored', change.value, seen, ttl);
-    this.#refresh();
+    if (ttl !== undefined) await this.#write('restored', change.value, seen, ttl);
   }
 
   /**
@@ -126,7 +168,8 @@ export class Selection {
    * @param {Entry | undefined} seen
    */
   #askToRestore({ revision, wasExpiring }, seen) {
-    const question = `Set ${nameOf(this.key)} to its value of revision ${revision}?`;
+    const loss = this.hasDraft ? ', and discard your draft' : '';
+    const question = `Set ${nameOf(this.key)} to its value of revision ${revision}${loss}?`;
     const expiresNow = seen?.ttlMs !== undefined;
     if (wasExpiring && !expiresNow) {
       return prompt(`${question} That version was to expire. Enter its time to live:`, '60s')?.trim() || undefined;
@@ -136,21 +179,30 @@ export class Selection {
   }
 
   /**
-   * Returns whether the write was made.
+   * Returns whether the write was made. If so, it closes the editor, whose draft is saved or has been given up.
    * @param {string} done
    * @param {Bytes | undefined} value
    * @param {Entry | undefined} seen
    * @param {string} [ttl]
    */
   async #write(done, value, seen, ttl) {
+    this.#isWriting = true;
+    this.#outcome = '';
+    this.draw();
     try {
       await this.keyspace.write(this.key, value, seen, ttl);
+      // The user's next edit must start from the new version. If this read fails, the next poll reports why.
+      await this.load().catch(() => {});
+      this.#editor = undefined;
       this.#outcome = `The key was ${done}.`;
       return true;
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
       this.#outcome = error.outcome(done);
       return false;
+    } finally {
+      this.#isWriting = false;
+      this.#refresh();
     }
   }
 }

@@ -30,7 +30,7 @@ import { counted } from './words.js';
  * @typedef {object} Keyspace
  * @property {string} title Its name within a sentence.
  * @property {string} deletionNote What to know before deleting from it.
- * @property {string} version Changes whenever its keys do.
+ * @property {string} version Changes whenever its keys do, or the user's permissions.
  * @property {(key: Bytes) => string} link
  * @property {(wanted: Wanted) => Promise<Page>} list Lists the keys that contain `search`, or else the keys and folders of `prefix`.
  * @property {(prefix: Bytes) => AsyncIterable<number>} deleteFolder Yields how many keys each of its steps has deleted.
@@ -45,6 +45,8 @@ export class Keyspaces {
   #tabs;
   /** Why this node does not show the Redis data that it has. @type {string | undefined} */
   #unavailable;
+  /** Changes with the keys that the user may read. */
+  rights = '';
 
   /** @param {Connection} connection @param {(keyspace: Keyspace) => void} choose */
   constructor(connection, choose) {
@@ -70,9 +72,19 @@ export class Keyspaces {
   /** Reads the version of each. One request follows the other, so that a wrong password is tried only once. */
   async load() {
     await this.store.load();
+    const rights = await this.#readRights();
     const { position, counts, unavailable } = await readDatabases(this.#connection);
-    for (const database of this.#databases) database.update(position, counts[database.number] ?? 0);
+    this.rights = rights;
+    this.store.update(rights);
+    for (const database of this.#databases) database.update(position, counts[database.number] ?? 0, rights);
     this.#unavailable = unavailable;
+  }
+
+  /** @returns {Promise<string>} */
+  async #readRights() {
+    const response = await this.#connection.send('GET', 'data/rights');
+    // A proxy may have chosen a node of an older release.
+    return response.status === 404 ? this.rights : (await response.json()).digest;
   }
 
   /** @param {Keyspace} current */

@@ -4,12 +4,13 @@
 // this costs the same however many keys are being written.
 
 /** @import {Item, Keyspace} from './keyspaces.js' */
-import { fromText } from './bytes.js';
+import { fromName } from './bytes.js';
 import { Connection, Failure } from './connection.js';
 import { FolderDeletion } from './deletion.js';
-import { arrange, element, setText } from './dom.js';
+import { arrange, element, ignoreStrayClicks, setText } from './dom.js';
 import { Selection } from './key.js';
 import { Keyspaces } from './keyspaces.js';
+import { Login } from './login.js';
 import { Database } from './redis.js';
 import { RedisSelection } from './redis-key.js';
 import { Level } from './tree.js';
@@ -17,6 +18,7 @@ import { Level } from './tree.js';
 const POLL_MS = 400;
 
 const connection = new Connection();
+const login = new Login(connection);
 const keyspaces = new Keyspaces(connection, choose);
 /** @type {Keyspace} */
 let keyspace = keyspaces.store;
@@ -32,7 +34,6 @@ const deletion = new FolderDeletion();
 let reveal;
 /** @type {Failure | undefined} */
 let failure;
-let user = '';
 /** Ends the pause before the next poll, or else skips it. */
 let wake = () => {};
 
@@ -48,7 +49,8 @@ async function poll() {
       wake = () => resolve(undefined);
     });
     if (!document.hidden) await load();
-    if (failure?.status === 401 && connection.wasAdmitted) return startOver();
+    // A draft waits, hidden, until its user has signed in again or has given it up.
+    if (failure?.status === 401 && connection.wasAdmitted && !hasDraft()) return startOver();
     draw();
     // A wrong password is not tried again.
     if (failure?.status !== 401) setTimeout(wake, found?.isSearching && !failure && !document.hidden ? 0 : POLL_MS);
@@ -58,8 +60,11 @@ async function poll() {
 
 async function load() {
   const revealed = reveal;
+  const { rights } = keyspaces;
   try {
     await keyspaces.load();
+    // A long search does not follow changes, and would still list the keys that the user may no longer read.
+    if (keyspaces.rights !== rights) startSearch();
     if (!isChosen && keyspaces.firstUsed) showKeyspace(keyspaces.firstUsed);
     await Promise.all([(found ?? root).load(revealed), selection?.load()]);
     if (reveal === revealed) reveal = undefined;
@@ -70,18 +75,16 @@ async function load() {
     // The user's permissions have changed, so what is open may not be readable any more.
     if (failure.status === 403) root = newTree();
   }
+  login.update(failure);
 }
 
 function draw() {
-  const revision = keyspaces.store.version;
+  const revision = keyspaces.store.revision;
   const isRedis = keyspace instanceof Database;
-  const needsLogin = failure?.status === 401;
-  element('login').hidden = !needsLogin;
-  setText(element('login-prompt'), user ? `Not signed in: ${failure?.message}.` : 'This cluster has users.');
-  setText(element('trouble'), failure && !needsLogin ? `The keys cannot be read: ${failure.message}.` : '');
+  const needsLogin = login.isNeeded;
+  login.draw(needsLogin && hasDraft());
+  setText(element('trouble'), failure && failure.status !== 401 ? `The keys cannot be read: ${failure.message}.` : '');
   setText(element('revision'), revision && !needsLogin && !isRedis ? `revision ${revision}` : '');
-  setText(element('sign-out'), `Sign out ${user}`);
-  element('sign-out').hidden = !user || needsLogin;
   for (const id of ['keys', 'panel']) element(id).hidden = !revision || needsLogin || failure?.status === 403;
   element('welcome').hidden = Boolean(selection);
   element('selected').hidden = !selection;
@@ -99,7 +102,7 @@ function newTree(search = '') {
 
 function startSearch() {
   const { value } = element('search', HTMLInputElement);
-  found = value ? newTree(fromText(value)) : undefined;
+  found = value ? newTree(fromName(value)) : undefined;
 }
 
 /** @param {Item} folder */
@@ -113,8 +116,12 @@ function editable() {
   return selection instanceof Selection ? selection : undefined;
 }
 
+function hasDraft() {
+  return editable()?.hasDraft ?? false;
+}
+
 function mayLeaveKey() {
-  return !editable()?.hasDraft || confirm('Discard your draft?');
+  return editable()?.mayDiscardDraft() ?? true;
 }
 
 /** @param {Keyspace} chosen */
@@ -172,15 +179,10 @@ function on(id, event, action) {
 }
 
 on('login', 'submit', () => {
-  const form = element('login', HTMLFormElement);
-  const [name, password] = ['user', 'password'].map((field) => String(new FormData(form).get(field)));
-  connection.logIn(name, password);
-  form.reset();
-  user = name;
-  failure = undefined;
+  login.submit();
   refresh();
 });
-on('sign-out', 'click', startOver);
+on('sign-out', 'click', () => mayLeaveKey() && startOver());
 on('search', 'input', () => {
   startSearch();
   refresh();
@@ -190,7 +192,7 @@ on('new', 'click', () => {
   element('name').focus();
 });
 on('name-form', 'submit', () => {
-  history.pushState(null, '', keyspace.link(fromText(element('name', HTMLInputElement).value)));
+  history.pushState(null, '', keyspace.link(fromName(element('name', HTMLInputElement).value)));
   element('name-form').hidden = true;
   followLink(true);
 });
@@ -203,12 +205,15 @@ on('delete', 'click', async () => {
 });
 on('stop', 'click', () => deletion.stop());
 on('cancel', 'click', () => editable()?.cancel());
+on('as-text', 'click', () => editable()?.convertDraft('Text'));
+on('as-hex', 'click', () => editable()?.convertDraft('Hex'));
 on('editor', 'submit', () => editable()?.save(false));
 on('overwrite', 'click', () => editable()?.save(true));
 on('show-all', 'click', () => selection?.viewer.showAll());
 on('earlier', 'click', () => editable()?.showEarlier());
 addEventListener('hashchange', () => followLink());
-addEventListener('beforeunload', (event) => editable()?.hasDraft && event.preventDefault());
+addEventListener('beforeunload', (event) => hasDraft() && event.preventDefault());
 
+ignoreStrayClicks();
 followLink();
 poll();

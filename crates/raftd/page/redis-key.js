@@ -30,6 +30,7 @@ export class RedisSelection {
   /** Why the key cannot be read. */
   #denial = '';
   #outcome = '';
+  #isDeleting = false;
 
   /** @param {Database} keyspace @param {Bytes} key @param {() => void} refresh */
   constructor(keyspace, key, refresh) {
@@ -48,6 +49,7 @@ export class RedisSelection {
     } catch (error) {
       if (!(error instanceof Failure && error.isAboutKey)) throw error;
       this.#contents = undefined;
+      this.#opened = undefined;
       this.#denial = error.message || 'the name is too long';
     }
     this.#shown = wanted;
@@ -164,7 +166,8 @@ export class RedisSelection {
   /** Returns whether the key was deleted. */
   async delete() {
     const { title, deletionNote } = this.keyspace;
-    if (!confirm(`Delete ${nameOf(this.key)} from ${title}? ${deletionNote}`)) return false;
+    if (this.#isDeleting || !confirm(`Delete ${nameOf(this.key)} from ${title}? ${deletionNote}`)) return false;
+    this.#isDeleting = true;
     try {
       await this.keyspace.delete(this.key);
       this.#outcome = 'The key was deleted.';
@@ -173,6 +176,8 @@ export class RedisSelection {
       if (!(error instanceof Failure)) throw error;
       this.#outcome = error.outcome('deleted');
       return false;
+    } finally {
+      this.#isDeleting = false;
     }
   }
 }

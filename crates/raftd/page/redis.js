@@ -83,11 +83,10 @@ export class Database {
     this.title = `Redis database ${number}`;
   }
 
-  /** @param {string} position @param {number} keys */
-  update(position, keys) {
+  /** @param {string} position @param {number} keys @param {string} rights */
+  update(position, keys, rights) {
     this.keys = keys;
-    // The number of keys also changes with the user's permissions.
-    this.version = `${position} ${keys}`;
+    this.version = `${position} ${keys} ${rights}`;
   }
 
   /** @param {Bytes} key */

@@ -9,6 +9,7 @@
 //! | `fields`, `failure` | the JSON of keys, and the status and the JSON of errors |
 //! | `data_page` | the files of the data browser |
 //! | `redis_data` | what the data browser reads and deletes in the Redis databases |
+//! | `rights` | how the data browser learns that its user's permissions have changed |
 
 mod call;
 pub(super) mod data_page;
@@ -20,6 +21,7 @@ mod list;
 mod preconditions;
 #[cfg_attr(not(feature = "redis"), path = "kv/redis_data/absent.rs")]
 mod redis_data;
+mod rights;
 mod watch;
 
 use std::sync::{Arc, OnceLock, Weak};
@@ -63,9 +65,9 @@ const MAX_BYTES: usize = 256 << 20;
 /// around `curl` would leave one behind in each round. Until then, each write has a session that ends with it.
 const REQUESTS_BEFORE_A_SESSION: u32 = 64;
 
-/// Whether a request with this path is for the API, or for the Redis databases.
+/// Whether a request with this path is for the API, or is one of the data browser's own.
 pub(super) fn is_call(path: &str) -> bool {
-    path.starts_with(PATH) || path == "/kv" || path.starts_with(REDIS_PATH)
+    path.starts_with(PATH) || path == "/kv" || path.starts_with(REDIS_PATH) || path == rights::PATH
 }
 
 /// What the requests of all connections share.
@@ -171,6 +173,7 @@ impl Kv {
             Call::Get { key, when } => key::get(client, key, when, &preconditions()?).await?,
             Call::List(wanted) => list::respond(client, &wanted).await?,
             Call::History { wanted, consistency } => history::respond(client, wanted, consistency).await?,
+            Call::Rights => rights::respond(client).await?,
         };
         Ok(with_room(read, account)?.map(Content::Whole))
     }

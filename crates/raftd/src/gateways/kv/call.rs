@@ -11,6 +11,7 @@ use kv_store::{MAX_KEYS_PER_COMMAND, MAX_TTL_MS};
 use percent_encoding::percent_decode_str;
 
 use super::failure::Failure;
+use super::rights;
 use crate::units::{parse_duration, shorten};
 
 /// The size of a page if the request names none.
@@ -25,6 +26,7 @@ pub(super) enum Call {
     List(List),
     History { wanted: History, consistency: Consistency },
     Watch(Watch),
+    Rights,
 }
 
 /// The state that a read sees.
@@ -58,6 +60,13 @@ pub(super) struct Watch {
 impl Call {
     pub(super) fn parse(method: &Method, uri: &Uri, headers: &HeaderMap) -> Result<Self, Failure> {
         let mut query = Query::parse(uri.query().unwrap_or_default())?;
+        if uri.path() == rights::PATH {
+            if method != Method::GET {
+                return Err(Failure::new(StatusCode::METHOD_NOT_ALLOWED, "usage", "use GET"));
+            }
+            return query.finish().map(|()| Self::Rights);
+        }
+
         let path = uri.path().strip_prefix("/kv/").unwrap_or_default();
         // Clients remove `.` and `..` from paths, so a key may continue in the query.
         let key: Bytes = percent_decode_str(path).chain(query.take("key").unwrap_or_default()).collect();

@@ -1,4 +1,4 @@
-//! The data browser at `/data/`. Its files are in `page/`, and it needs nothing of the node but the HTTP API and `redis_data`.
+//! The data browser at `/data/`. Its files are in `page/`, and it needs nothing of the node but the HTTP API, `rights` and `redis_data`.
 
 use bytes::Bytes;
 use hyper::{Response, StatusCode};
@@ -27,6 +27,7 @@ const MODULES: &[(&str, &str)] = modules![
     "history.js",
     "key.js",
     "keyspaces.js",
+    "login.js",
     "main.js",
     "redis-key.js",
     "redis.js",
