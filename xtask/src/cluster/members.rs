@@ -3,17 +3,23 @@
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use serde::Deserialize;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
 
 /// The `--timeout` of one attempt. A removal waits that long behind the addition of a node that cannot catch up.
 const ATTEMPT_TIMEOUT: &str = "3s";
+/// The `--timeout` of the check before an addition, which needs no quorum and must not wait long for one.
+const CHECK_TIMEOUT: &str = "1s";
 /// The pause after a failed attempt: about an election.
 const RETRY_PAUSE: Duration = Duration::from_millis(300);
 /// How long a removal is retried; a user waits for it. An addition is retried until it succeeds.
 const REMOVAL_TIMEOUT: Duration = Duration::from_secs(8);
+
+/// Explains a denial. The supervisor's `raftctl` has only the login in its environment, or root's certificate with TLS.
+const NEEDS_ROOT: &str = "only root may change the members of a cluster with users; start `cargo xtask cluster` again with \
+                          RAFTCTL_USER=root and its password in RAFTCTL_PASSWORD";
 
 /// What `raftctl` prints for a command that failed.
 #[derive(Deserialize)]
@@ -23,9 +29,25 @@ pub(crate) struct Failure {
 }
 
 /// Runs `raftctl member` once.
-pub(crate) async fn attempt(mut raftctl: Command, words: &[&str]) -> Result<(), Failure> {
+pub(crate) async fn attempt(raftctl: Command, words: &[&str]) -> Result<(), Failure> {
+    run(raftctl, ATTEMPT_TIMEOUT, &[&["member"], words].concat()).await
+}
+
+/// Checks that an addition would be allowed, before its node is started: a node that may not join could not be removed either.
+///
+/// # Errors
+/// Only if the cluster denies it. One that does not respond gets the node once it is back.
+pub(crate) async fn check_may_add(raftctl: Command) -> Result<()> {
+    // This needs the same role as a membership change, and changes nothing.
+    match run(raftctl, CHECK_TIMEOUT, &["user", "list"]).await {
+        Err(failure) if failure.error == "denied" => bail!("cannot add a node: {NEEDS_ROOT}"),
+        Ok(()) | Err(_) => Ok(()),
+    }
+}
+
+async fn run(mut raftctl: Command, timeout: &str, words: &[&str]) -> Result<(), Failure> {
     let cannot_run = |why: String| Failure { error: "usage".to_owned(), message: format!("cannot run raftctl: {why}") };
-    raftctl.args(["--timeout", ATTEMPT_TIMEOUT, "--output", "json", "member"]).args(words).stdin(Stdio::null());
+    raftctl.args(["--timeout", timeout, "--output", "json"]).args(words).stdin(Stdio::null());
     let output = tokio::process::Command::from(raftctl).kill_on_drop(true).output().await;
     let output = output.map_err(|error| cannot_run(error.to_string()))?;
     if output.status.success() {
@@ -67,8 +89,8 @@ impl Changes {
             if error == "usage" && message.contains("unknown member") {
                 break;
             }
-            let is_permanent = matches!(error.as_str(), "usage" | "denied");
-            ensure!(!is_permanent, "cannot remove node {id}: {message}");
+            ensure!(error != "denied", "cannot remove node {id}: {NEEDS_ROOT}");
+            ensure!(error != "usage", "cannot remove node {id}: {message}");
             ensure!(
                 Instant::now() < deadline,
                 "the removal of node {id} was not committed: it needs a quorum of the nodes with and without it; restart or resume \
@@ -107,6 +129,7 @@ mod tests {
         let remove = async |error, message| Changes::default().remove(2, async || fail(error, message)).await;
         assert!(remove("no_leader", "no leader").await.unwrap_err().to_string().contains("needs a quorum"));
         assert_eq!(remove("usage", "no voter").await.unwrap_err().to_string(), "cannot remove node 2: no voter");
+        assert!(remove("denied", "log in").await.unwrap_err().to_string().contains("RAFTCTL_USER=root"));
         remove("usage", "unknown member n2; check the ID in the list of members").await.unwrap();
     }
 }

@@ -209,7 +209,10 @@ impl Supervisor {
         nodes().record_drops();
         let message = match *request {
             Request::Status => return Ok(Reply::Status(self.report())),
-            Request::Add => return self.add(),
+            Request::Add => {
+                members::check_may_add(view::raftctl(&self.report())).await?;
+                return self.add();
+            }
             Request::Down | Request::Events => bail!("only the control socket takes this request"),
             Request::Detach => "the nodes keep running".to_owned(),
             Request::Kill { id } => {
