@@ -10,12 +10,9 @@ import { after, before, beforeEach, describe, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { launch, NEEDS_BROWSER, Reader } from './support/browser.js';
 import { Cluster } from './support/cluster.js';
-import { HOLDS, STORIES } from './support/stories.js';
+import { dataLink, HEALTHY } from './support/pages.js';
 
-const HEALTHY = /^n(\d) leads term (\d+)\. Its heartbeats/;
 const HOSTILE = '</script><!--<img src=x>';
-
-const LAPTOP = { width: 1366, height: 768 };
 
 describe('the page', NEEDS_BROWSER, () => {
   const cluster = new Cluster();
@@ -116,6 +113,24 @@ describe('the page', NEEDS_BROWSER, () => {
     await reader.sees('#sentence', HEALTHY);
   });
 
+  for (const fault of ['kill', 'pause']) {
+    test(`leads to the data of another node after a ${fault} of its own`, async (t) => {
+      // A page with the controls knows of the fault. One without them only notices the silence.
+      const reader = await openLive(t, fault === 'kill' ? cluster.url : new URL(cluster.url).origin);
+      await cluster.raftctl(['set', 'survivor', fault]);
+      const own = new URL('/data/', cluster.url).href;
+      await reader.page.locator(`a[href="${own}"]`).waitFor();
+
+      await cluster.control({ do: fault, id: 1 });
+      await reader.page.locator(`a[href="${own}"]`).waitFor({ state: 'detached' });
+      const data = await Reader.open(t, browser, `${await dataLink(reader)}#survivor`);
+      await data.sees('#value', new RegExp(fault));
+
+      await cluster.endFaults();
+      await reader.page.locator(`a[href="${own}"]`).waitFor();
+    });
+  }
+
   test('follows a write, as text however hostile, and saves a recording that replays the same', async (t) => {
     const reader = await openLive(t);
     await reader.write(HOSTILE, '"><b>secret', 'n2');
@@ -145,7 +160,7 @@ describe('the page', NEEDS_BROWSER, () => {
     const summary = 'No leader is in sight. There are no events from n1, n2 and n3.';
     if (replayed.at(-1) === summary && !expected.includes(summary)) expected.push(summary);
     assert.deepEqual(replayed, expected);
-    assert.equal(await player.page.locator('main img, #write:visible').count(), 0);
+    assert.equal(await player.page.locator('main img, #write:visible, header a').count(), 0);
 
     await player.page.keyboard.press('ArrowLeft');
     const moment = await player.text('#clock');
@@ -233,39 +248,18 @@ describe('the page', NEEDS_BROWSER, () => {
     assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 360);
   });
 
-  for (const [title, conclusion] of Object.entries(STORIES)) {
-    test(`tells the story “${title}” to its end, on the screen of a laptop`, async (t) => {
-      const reader = await openLive(t, cluster.url, { viewport: LAPTOP });
-      const holds = [];
-      await reader.choose(title);
-      for (;;) {
-        const panel = reader.page.locator('#story:is([data-state=asking], [data-state=done], [data-state=failed])');
-        const state = await panel.getAttribute('data-state');
-        assert.equal(await reader.page.evaluate(() => document.documentElement.scrollHeight), LAPTOP.height);
-        if (state !== 'asking') break;
-        const button = await reader.text('#story .primary');
-        if (button in HOLDS) {
-          await reader.hurryToHold();
-          await HOLDS[button](reader);
-          holds.push(button);
-        }
-        await panel.locator('.primary').click();
-        await reader.text('#story');
-      }
-      assert.match(await reader.text('#story'), conclusion);
-      assert.equal(holds.length, Number(['A write', 'A log is repaired'].includes(title)));
-      const { nodes, cut, delayed } = await cluster.control({ do: 'status' });
-      assert.deepEqual([nodes.map((node) => node.process), cut, delayed], [['running', 'running', 'running'], [], []]);
-    });
-  }
+  test('leads to a member once its own node is removed', async (t) => {
+    const { added: id, nodes } = await cluster.control({ do: 'add' });
+    const own = new URL(cluster.url);
+    own.host = nodes.find((node) => node.id === id).address;
+    await cluster.raftctl(['member', 'add', `${id}=${own.host}`, '--wait']);
+    const reader = await openLive(t, own.href);
 
-  test('ends the faults of a story that is closed', async (t) => {
-    const reader = await openLive(t);
-    await reader.choose('An election');
-    await reader.click('Kill the leader');
-    await reader.sees('#story', /Restart n/);
-    assert.doesNotMatch((await reader.readAll()).join('\n'), /faster failover/, 'the crash is silent');
-    await reader.click('Close');
+    await cluster.control({ do: 'remove', id });
+    await reader.sees('#trouble', /is not a member/);
+    const next = await reader.page.locator('#trouble a').getAttribute('href');
+    assert.equal(await dataLink(reader), new URL('/data/', next).href);
+    await reader.page.locator('#trouble a').click();
     await reader.sees('#sentence', HEALTHY);
   });
 
@@ -293,6 +287,18 @@ describe('the page', NEEDS_BROWSER, () => {
         await reader.page.evaluate(() => localStorage.length + sessionStorage.length + document.cookie.length),
         0,
       );
+    });
+
+    test('signs out to the page of another node while its own is down', async (t) => {
+      const reader = await Reader.open(t, browser, cluster.url);
+      await reader.signIn('ana', PASSWORD);
+      await reader.sees('#sentence', HEALTHY);
+      await cluster.control({ do: 'kill', id: 1 });
+      await reader.page.getByRole('button', { name: /^n1, down/ }).waitFor();
+
+      await Promise.all([reader.page.waitForEvent('load'), reader.click('Sign out')]);
+      await reader.sees('#login-prompt', /has users/);
+      assert.equal(new URL(reader.page.url()).hash, new URL(cluster.url).hash);
     });
 
     test('forgets what root has seen when it signs out, or when its password changes', async (t) => {

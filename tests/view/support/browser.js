@@ -5,7 +5,7 @@ import { appendFileSync, existsSync } from 'node:fs';
 import path from 'node:path';
 import { chromium } from 'playwright-core';
 
-const findOnPath = (program) =>
+export const findOnPath = (program) =>
   (process.env.PATH ?? '')
     .split(path.delimiter)
     .map((directory) => path.join(directory, program))
@@ -25,16 +25,22 @@ export function needs(program, suite, isFound = findOnPath(program)) {
 export const NEEDS_BROWSER = needs('chromium-headless-shell', 'the page in a browser', executablePath);
 
 /** Reached only if something is broken. */
-const PATIENCE_MS = 120_000;
+export const PATIENCE_MS = 120_000;
 
 /** The browser logs every failed request: to a server that is killed, or one that does not know its members yet. */
-const EXPECTED_ERRORS = /^Failed to load resource|^Access to fetch at '[^']*\/view\/events' .* blocked by CORS/;
+const EXPECTED_ERRORS = [
+  /^Failed to load resource/,
+  /^Access to fetch at '[^']*\/view\/events' .* blocked by CORS/,
+  /^Cross-Origin Request Blocked: .*(\/view\/events\.|CORS request did not succeed)/,
+];
+
+const isExpected = (message) => EXPECTED_ERRORS.some((pattern) => pattern.test(message));
 
 export const launch = () => chromium.launch({ executablePath, args: ['--disable-gpu', '--disable-quic'] });
 
 export class Reader {
   /** Exceptions, violations of the content security policy, and whatever else the page logs as an error. */
-  #errors = [];
+  errors = [];
 
   /** Opens a page until the end of a test, which fails if the page has had an error. */
   static async open(test, browser, url, options = {}) {
@@ -43,7 +49,7 @@ export class Reader {
     const reader = new Reader(await context.newPage());
     test.after(async () => {
       await context.close();
-      assert.deepEqual(reader.#errors, []);
+      assert.deepEqual(reader.errors, []);
     });
     await reader.page.goto(url);
     return reader;
@@ -52,11 +58,9 @@ export class Reader {
   constructor(page) {
     this.page = page;
     page.setDefaultTimeout(PATIENCE_MS);
-    page.on('pageerror', (error) => this.#errors.push(error.stack));
-    page.on(
-      'console',
-      (line) => line.type() === 'error' && !EXPECTED_ERRORS.test(line.text()) && this.#errors.push(line.text()),
-    );
+    // Firefox reports a failed request as it does an exception.
+    page.on('pageerror', (error) => isExpected(error.message) || this.errors.push(error.stack));
+    page.on('console', (line) => line.type() !== 'error' || isExpected(line.text()) || this.errors.push(line.text()));
   }
 
   /** Returns the text of an element, once the page has drawn what was done last. */
@@ -65,20 +69,35 @@ export class Reader {
     return (await this.page.locator(selector).textContent()).replace(/\s+/g, ' ').trim();
   }
 
+  /** Waits until a function in the page finds something, and returns a handle of that. */
+  waitFor(find, argument) {
+    return this.page.waitForFunction(find, argument, { polling: 50 });
+  }
+
   /** Waits until an element's text matches, and returns the match. */
   async sees(selector, pattern) {
     const match = ([selector, source]) =>
       document.querySelector(selector)?.textContent.replace(/\s+/g, ' ').match(source);
-    const found = await this.page
-      .waitForFunction(match, [selector, pattern.source], { polling: 50 })
-      .catch(async (error) => {
-        throw new Error(`${selector} does not match ${pattern}: ${await this.text(selector)}`, { cause: error });
-      });
+    const found = await this.waitFor(match, [selector, pattern.source]).catch(async (error) => {
+      throw new Error(`${selector} does not match ${pattern}: ${await this.text(selector)}`, { cause: error });
+    });
     return found.jsonValue();
   }
 
   click(name) {
     return this.page.getByRole('button', { name }).click();
+  }
+
+  press(selector) {
+    return this.page.locator(selector).click();
+  }
+
+  fill(label, text) {
+    return this.page.getByLabel(label, { exact: true }).filter({ visible: true }).fill(text);
+  }
+
+  select(label, value) {
+    return this.page.getByLabel(label, { exact: true }).selectOption(value);
   }
 
   /** Opens an item of the menu of stories. */
@@ -99,7 +118,7 @@ export class Reader {
   async stepTo(pattern, button = '#next') {
     for (let steps = 0; !pattern.test(await this.text('#sentence')); steps++) {
       assert.ok(steps < 60, `no sentence matches ${pattern}`);
-      await this.page.locator(button).click();
+      await this.press(button);
     }
   }
 
@@ -144,8 +163,8 @@ export class Reader {
   }
 
   async signIn(user, password) {
-    await this.page.getByLabel('User').fill(user);
-    await this.page.getByLabel('Password').fill(password);
+    await this.fill('User', user);
+    await this.fill('Password', password);
     await this.click('Sign in');
   }
 
@@ -172,9 +191,9 @@ export class Reader {
 
   /** Writes with the page's form, again if an election comes in between. */
   async write(key, value, node) {
-    await this.page.getByLabel('Key', { exact: true }).fill(key);
-    await this.page.getByLabel('Value', { exact: true }).fill(value);
-    await this.page.getByLabel('Server', { exact: true }).selectOption(node);
+    await this.fill('Key', key);
+    await this.fill('Value', value);
+    await this.select('Server', node);
     for (let attempt = 0; attempt < 20; attempt++) {
       await this.click('Write and follow');
       const [outcome] = await this.sees('#remark', /has set|failed/);

@@ -1,5 +1,6 @@
 // A real cluster, started by `cargo xtask cluster` from the binaries that the tests of the workspace have built.
 
+import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
@@ -8,7 +9,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
 const root = path.resolve(import.meta.dirname, '../../..');
-const programs = path.resolve(root, process.env.CARGO_TARGET_DIR ?? 'target', 'debug');
+const target = path.resolve(root, process.env.CARGO_TARGET_DIR ?? 'target');
+const programs = path.join(target, 'debug');
+const NAME = `view-${process.pid}`;
 
 /** With the default timeouts, a busy test machine would cause elections all the time. */
 const TIMERS = { RAFTD_ELECTION_TIMEOUT: '400ms..800ms', RAFTD_HEARTBEAT_INTERVAL: '60ms' };
@@ -16,17 +19,24 @@ const TIMERS = { RAFTD_ELECTION_TIMEOUT: '400ms..800ms', RAFTD_HEARTBEAT_INTERVA
 /** An exit status of `raftctl`. */
 const UNAVAILABLE = 3;
 
+/** Reached only if something is broken. */
+const PATIENCE_MS = 60_000;
+
 export class Cluster {
   /** The address of the page, with the fault controls. */
   url = '';
-  #name = ['cluster', '--name', `view-${process.pid}`];
+  /** Their folder, if it uses TLS. */
+  certificates;
+  #name = ['cluster', '--name', NAME];
   #supervisor;
 
-  async start() {
+  async start({ usesTls = false, variables = {} } = {}) {
+    if (usesTls) this.certificates = path.join(target, 'cluster', NAME, 'tls');
+    const options = ['--programs', programs, ...(usesTls ? ['--tls'] : [])];
     // Without `--detach`, the servers end with the supervisor.
-    this.#supervisor = spawn(path.join(programs, 'xtask'), [...this.#name, 'up', '--programs', programs], {
+    this.#supervisor = spawn(path.join(programs, 'xtask'), [...this.#name, 'up', ...options], {
       cwd: root,
-      env: { ...process.env, ...TIMERS },
+      env: { ...process.env, ...TIMERS, ...variables },
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     process.once('exit', () => this.#supervisor.kill());
@@ -55,6 +65,10 @@ export class Cluster {
   /** Runs `raftctl`, and returns its output. */
   async raftctl(words, variables = {}) {
     const options = ['--endpoints', new URL(this.url).host, '--timeout', '60s'];
+    if (this.certificates) {
+      const files = { '--cacert': 'ca.pem', '--cert': 'root.pem', '--key': 'root-key.pem' };
+      for (const [flag, file] of Object.entries(files)) options.push(flag, path.join(this.certificates, file));
+    }
     const env = { ...process.env, ...variables };
     for (let attempt = 1; ; attempt++) {
       try {
@@ -81,6 +95,24 @@ export class Cluster {
   async endFaults() {
     const { nodes } = await this.control({ do: 'heal' });
     for (const { id } of nodes.filter((node) => node.process !== 'running')) await this.control({ do: 'restart', id });
+  }
+
+  /** Lists how it differs from three running nodes without faults. */
+  async changes() {
+    const { nodes, cut, delayed } = await this.control({ do: 'status' });
+    return [
+      ...nodes
+        .filter(({ id, process }) => id > 3 || process !== 'running')
+        .map(({ id, process }) => `n${id} ${process}`),
+      ...cut.map((link) => `cut ${link}`),
+      ...delayed.map((link) => `delayed ${link}`),
+    ];
+  }
+
+  async untilUnchanged() {
+    const deadline = performance.now() + PATIENCE_MS;
+    while ((await this.changes()).length > 0 && performance.now() < deadline) await sleep(50);
+    assert.deepEqual(await this.changes(), []);
   }
 
   /** Asks the fault controls, without the page. */

@@ -34,3 +34,20 @@ export const HOLDS = {
     );
   },
 };
+
+/** Waits until the open story no longer runs, and returns `asking`, `done` or `failed`. */
+export async function stateOfStory(reader) {
+  await reader.text('#story');
+  const find = () => document.querySelector('#story:not([hidden], [data-state=running])')?.dataset.state;
+  return (await reader.waitFor(find)).jsonValue();
+}
+
+/** Opens a story, and presses its button until it ends, or so many times. Returns its state. */
+export async function playStory(reader, title, presses = Infinity) {
+  await reader.choose(title);
+  for (let pressed = 0; ; pressed++) {
+    const state = await stateOfStory(reader);
+    if (state !== 'asking' || pressed === presses) return state;
+    await reader.press('#story .primary');
+  }
+}

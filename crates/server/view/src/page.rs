@@ -32,6 +32,7 @@ const MODULES: &[(&str, &str)] = modules![
     "live/control",
     "live/faults",
     "live/feed",
+    "live/links",
     "live/nodes",
     "live/offers",
     "live/page",

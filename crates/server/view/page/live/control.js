@@ -75,6 +75,8 @@ export class Control {
       headers: { Authorization: `Bearer ${this.#token}` },
       credentials: /** @type {const} */ ('omit'),
       timeoutMs: TIMEOUT_MS,
+      // A page that is being closed still ends the faults of its story.
+      keepalive: action.do !== 'status',
     };
     const status = JSON.parse(await post(this.#url, action, options));
     this.status = status;

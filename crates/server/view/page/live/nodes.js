@@ -21,17 +21,21 @@ export class Failure extends Error {
   }
 }
 
+/** Whether the reader lacks a permission, which no retry can change. @param {unknown} error */
+export const isDenial = (error) => error instanceof Failure && error.status === 403;
+
 /**
  * Sends JSON, and returns the text of a successful response.
  * @param {string} url
  * @param {object} body
- * @param {{headers: Record<string, string>, credentials: RequestCredentials, timeoutMs: number}} options
+ * @param {{headers: Record<string, string>, credentials: RequestCredentials, timeoutMs: number, keepalive?: boolean}} options
  */
-export async function post(url, body, { headers, credentials, timeoutMs }) {
+export async function post(url, body, { headers, credentials, timeoutMs, keepalive = false }) {
   const request = {
     method: 'POST',
     headers: { 'Content-Type': 'application/json', ...headers },
     credentials,
+    keepalive,
     body: JSON.stringify(body),
     signal: AbortSignal.timeout(timeoutMs),
   };
@@ -53,8 +57,9 @@ const TIMEOUT_MS = 10_000;
 /** The picture waits for a local read, but no longer than for events. */
 const LOCAL_READ_MS = 1_500;
 
-/** Where the page's own server is. A proxy may serve it below a path. */
-export const home = () => `${location.origin}${location.pathname.replace(/\/?$/, '/')}`;
+/** Returns the URL of a server. A proxy may serve the page's own below a path, even without a closing slash. @param {string} address */
+export const rootOf = (address) =>
+  `${location.protocol}//${address}${address === location.host ? location.pathname.replace(/\/?$/, '/') : '/'}`;
 
 export class Nodes {
   /** How often the reader has signed in. A response may be to a request that was sent with an earlier password. */
@@ -103,8 +108,7 @@ export class Nodes {
       // Behind a proxy, the server knows its own page by this.
       ...(isHome && { 'X-Requested-With': 'fetch' }),
     };
-    const server = isHome ? home() : `${location.protocol}//${address}/`;
     // A browser shows its client certificate to another member only as credentials.
-    return post(`${server}view/${call}`, body, { headers, credentials: 'include', timeoutMs });
+    return post(`${rootOf(address)}view/${call}`, body, { headers, credentials: 'include', timeoutMs });
   }
 }

@@ -6,12 +6,12 @@ import { element, show } from '#draw/dom';
 import { Cluster } from '#live/cluster';
 import { Control } from '#live/control';
 import { Feed } from '#live/feed';
-import { home, Nodes } from '#live/nodes';
+import { hasHomeLeft, memberToVisit, PageLinks, rootToVisit } from '#live/links';
+import { Nodes, rootOf } from '#live/nodes';
 import { Panel } from '#live/panel';
 import { Readings } from '#live/readings';
 import { Remote } from '#live/remote';
 import { SECOND } from '#model/format';
-import { idsOf } from '#model/world';
 import { STORIES } from '#stories/shelf';
 import { html } from '#text/markup';
 import { duration } from '#text/words';
@@ -27,16 +27,14 @@ export function goLive(view) {
   const remote = new Remote(feed, nodes, control, readings);
   const cluster = new Cluster(view, remote);
   const panel = new Panel(cluster, [STORIES]);
+  const links = new PageLinks();
   view.drawExtras = () => {
     panel.draw();
+    links.draw(rootToVisit(remote, cluster.world));
     drawLogin(remote);
     show('trouble', html`${troubleOf(remote, cluster.world)}`);
   };
 
-  // A proxy may serve the page at a path without a closing slash.
-  for (const link of document.querySelectorAll('header a[target]')) {
-    link.setAttribute('href', new URL(link.getAttribute('href') ?? '', home()).href);
-  }
   element('link').hidden = true;
   const login = element('login', HTMLFormElement);
   login.addEventListener('submit', (event) => {
@@ -47,10 +45,12 @@ export function goLive(view) {
     feed.catchUp();
     view.refresh();
   });
-  element('sign-out').addEventListener('click', startOver);
+  const signOut = () => startOver(rootToVisit(remote, cluster.world));
+  element('sign-out').addEventListener('click', signOut);
+  addEventListener('pagehide', () => panel.guide.abandon());
   // The controls of another run of the cluster have another token.
   addEventListener('hashchange', () => location.reload());
-  feed.run(() => (hasAccessEnded(feed) ? startOver() : readings.update().then(() => view.refresh())));
+  feed.run(() => (hasAccessEnded(feed) ? signOut() : readings.update().then(() => view.refresh())));
 }
 
 /** Whether a server refuses a reader who has been shown something. @param {Feed} feed */
@@ -61,12 +61,16 @@ function hasAccessEnded(feed) {
   return sources.some((source) => source.refusal && (wasSignedIn || source.header));
 }
 
-/** Forgets the password, the recording and all that was drawn from it. Only a new page is sure to keep nothing. */
-function startOver() {
+/**
+ * Forgets the password, the recording and all that was drawn from it. Only a new page is sure to keep nothing.
+ * @param {string} root of the server that is to serve it
+ */
+function startOver(root) {
   if (document.body.hidden) return;
   // The new page may take long to load.
   document.body.hidden = true;
-  location.reload();
+  if (root === rootOf(location.host)) location.reload();
+  else location.replace(`${root}${location.hash}`);
 }
 
 /** @param {Remote} remote */
@@ -83,7 +87,8 @@ function drawLogin({ feed, nodes }) {
 }
 
 /** Says why the page shows less than it could. @param {Remote} remote @param {World} world */
-function troubleOf({ feed, control }, world) {
+function troubleOf(remote, world) {
+  const { feed, control } = remote;
   if (feed.isFull) return 'Recording is suspended, to keep what you are looking at. Live resumes it.';
   const { failure, header } = feed.home;
   if (failure?.status === 401) return undefined;
@@ -91,11 +96,9 @@ function troubleOf({ feed, control }, world) {
   if (!header) return undefined;
 
   // Members send events only to the page of a member.
-  const members = control?.status?.nodes.map(({ id }) => id) ?? idsOf(world.server(header.node).members);
-  const isStopped = (/** @type {number} */ id) => world.server(id).process !== 'running';
-  const other = [...feed.sources].find(([id]) => members.includes(id) && !isStopped(id));
-  if (other && !members.includes(header.node)) {
-    const link = html`<a href="//${other[1].address}/${location.hash}">the page of n${other[0]}</a>`;
+  const other = hasHomeLeft(remote, world) && memberToVisit(remote, world);
+  if (other) {
+    const link = html`<a href="${rootOf(other.source.address)}${location.hash}">the page of n${other.id}</a>`;
     return html`This page came from n${header.node}, which is not a member. Continue on ${link}.`;
   }
   const sources = [...feed.sources.values()];

@@ -6,14 +6,13 @@
 /** @import {Followed} from '#model/following' */
 /** @import {Server} from '#model/world' */
 /** @import {View} from '#view' */
-import { Failure } from '#live/nodes';
+import { isDenial } from '#live/nodes';
 import { lastChangeOf, valueOn } from '#model/following';
 
 /** A replay of the time before them shows no value. */
 const MAX_READINGS = 1_000;
 /** More than the page shows of a value. */
 const KEPT_CHARACTERS = 64;
-const FORBIDDEN = 403;
 
 /** @type {(server: Server) => boolean} */
 const isRecorded = ({ process, gap }) => process === 'running' && !gap;
@@ -110,8 +109,7 @@ export class Readings {
       const value = await this.#nodes.readLocally(address, followed.key);
       return value?.slice(0, KEPT_CHARACTERS) ?? null;
     } catch (error) {
-      const isForbidden = error instanceof Failure && error.status === FORBIDDEN;
-      if (isForbidden && followed === this.#followed) this.#isForbidden = true;
+      if (isDenial(error) && followed === this.#followed) this.#isForbidden = true;
       return undefined;
     }
   }

@@ -1,6 +1,7 @@
 // Saves what the live page has recorded as one file, which is this page with the events in it.
 
 /** @import {Recording} from '#model/recording' */
+import { PAGE_LINKS } from '#live/links';
 import { toLines } from '#model/format';
 
 /** Copied before anything is drawn or typed. The token is only in the address, so it is not in here. */
@@ -11,6 +12,8 @@ export function save(recording) {
   const page = /** @type {Element} */ (blank.cloneNode(true));
   // A recording of the playground needs no cluster.
   page.querySelector('#cluster')?.remove();
+  // No server stands behind a file.
+  for (const link of page.querySelectorAll(PAGE_LINKS)) link.remove();
   // A file is passed on, so it gets keys but no values, like that of `raftctl record`.
   const events = JSON.parse(
     JSON.stringify(recording.toEvents(), (name, field) => (name === 'value' ? undefined : field)),

@@ -36,6 +36,8 @@ export class Guide {
   #stories;
   /** Resolves when the last story has cleaned up. */
   #previous = Promise.resolve();
+  /** That of the story that is being told, or is still cleaning up. @type {Stage | undefined} */
+  #acting;
 
   /** @param {Cluster} cluster @param {Shelf[]} shelves */
   constructor(cluster, shelves) {
@@ -118,10 +120,18 @@ export class Guide {
     });
     this.#previous = this.#previous.then(async () => {
       await this.onOpen(story);
+      this.#acting = current.stage;
       current.outcome = await tell(story.plot, current.stage);
+      this.#acting = undefined;
       this.#cluster.view.refresh();
     });
     return Promise.race([waits, this.#previous]);
+  }
+
+  /** Closes the story because the page goes away. Real servers would keep its faults. */
+  abandon() {
+    this.#acting?.cleanUpAtOnce();
+    this.#close();
   }
 
   /** @param {Departure} [departure] */
@@ -217,16 +227,24 @@ async function tell(story, stage) {
     return 'done';
   } catch (error) {
     // The cluster of a lesson is replaced, or goes on in free play with its faults.
-    const isHealed =
-      !stage.lesson &&
-      (await stage.endFaults().then(
-        () => true,
-        () => false,
-      ));
+    const isClean = !stage.lesson && (await cleanUp(stage));
     stage.say(
       html`The story has stopped: ${error instanceof Error && error.message}.
-        ${isHealed && 'Its faults have been ended.'}`,
+        ${isClean && 'Its faults have been ended.'}`,
     );
     return 'failed';
+  }
+}
+
+/** Returns whether that has succeeded. @param {Stage} stage */
+async function cleanUp(stage) {
+  try {
+    await stage.cleanUp();
+    return true;
+  } catch (error) {
+    // The story's own panel may be closed by now.
+    const text = html`The story has left the cluster changed: ${error instanceof Error && error.message}.`;
+    stage.cluster.view.remark = { text };
+    return false;
   }
 }

@@ -17,7 +17,10 @@ export async function newMember(stage) {
   await stage.restore();
   const from = await cluster.now();
   const { added: id = 0 } = await stage.act({ do: 'add' });
-  const { members } = await stage.leader(({ members }) => members.voters.includes(id) && !members.old_voters);
+  const { members } = await stage.leader(
+    ({ members }) => members.voters.includes(id) && !members.old_voters,
+    `the promotion of n${id} to a voter`,
+  );
   const joint = await stage.expect('the joint configuration', () =>
     cluster.eventsSince('members', from).find((one) => one.members.old_voters && one.members.voters.includes(id)),
   );
@@ -32,7 +35,10 @@ export async function newMember(stage) {
   );
   const removal = await cluster.now();
   await stage.retry(() => stage.act({ do: 'remove', id }));
-  const last = await stage.leader(({ members }) => !members.voters.includes(id) && !members.old_voters);
+  const last = await stage.leader(
+    ({ members }) => !members.voters.includes(id) && !members.old_voters,
+    `the removal of n${id}`,
+  );
   cluster.replay(removal);
   return html`The cluster has ${last.members.voters.length} voters again. Configurations are entries in the log like any
     other, so it could accept writes throughout.`;

@@ -9,9 +9,6 @@ import { majorityOf } from '#model/world';
 import { html, listed } from '#text/markup';
 import { quoted, struckTile, tile } from '#text/words';
 
-/** How long a write without a majority waits. */
-const FUTILE_MS = 1_000;
-
 /** Returns the largest minority with the leader in it. @param {Server} leader */
 function minorityWith({ id, members: { voters } }) {
   return [id, ...voters.filter((other) => other !== id)].slice(0, voters.length - majorityOf(voters));
@@ -43,7 +40,7 @@ export async function minority(stage) {
   );
 
   const asked = await cluster.now();
-  const failure = await cluster.write(old.id, stage.key, 'B', FUTILE_MS);
+  const failure = await stage.writeInVain(old.id, 'B');
   if (!failure) throw new Error(`n${old.id} accepted the write; the links were healed from elsewhere`);
   await cluster.now();
   cluster.replay(asked);
@@ -92,7 +89,7 @@ export async function repair(stage) {
     'the leader stepped down before the write reached it',
     async (leader, from) => {
       await stage.act({ do: 'cut', links: linksBetween([leader.id], leader.members.voters) });
-      const failure = await cluster.write(leader.id, stage.key, 'D', FUTILE_MS);
+      const failure = await stage.writeInVain(leader.id, 'D');
       const next = await stage.leader(
         ({ id }) => id !== leader.id && cluster.world.server(leader.id).role !== 'leader',
       );

@@ -2,10 +2,11 @@
 
 /** @import {Lesson} from '#course/lesson' */
 /** @import {Cluster} from '#live/cluster' */
-/** @import {Action} from '#live/control' */
+/** @import {Action, Status} from '#live/control' */
 /** @import {Server} from '#model/world' */
 /** @import {Markup} from '#text/markup' */
 import { hasLinkFaults, linksBetween } from '#live/control';
+import { isDenial } from '#live/nodes';
 import { html } from '#text/markup';
 import { chip } from '#text/words';
 
@@ -15,6 +16,8 @@ import { chip } from '#text/words';
 const PATIENCE_ROUNDS = 240;
 /** An experiment succeeds more often than not. */
 const MAX_ATTEMPTS = 30;
+/** How long a write without a majority waits. */
+const FUTILE_MS = 1_000;
 
 export class Stage {
   /** @type {Prompt} */
@@ -27,6 +30,8 @@ export class Stage {
   onWait = () => {};
   #isLeft = false;
   #firstStep;
+  /** The servers that the story has added. @type {Set<number>} */
+  #added = new Set();
 
   /** @param {Cluster} cluster @param {number} firstStep the steps before it do not wait for the reader */
   constructor(cluster, firstStep) {
@@ -92,9 +97,12 @@ export class Stage {
   }
 
   /** @param {Action} action */
-  act(action) {
+  async act(action) {
     this.#checkPresence();
-    return this.cluster.act(action);
+    const status = await this.cluster.act(action);
+    if (status.added !== undefined) this.#added.add(status.added);
+    if (action.do === 'remove') this.#added.delete(action.id);
+    return status;
   }
 
   /**
@@ -111,30 +119,44 @@ export class Stage {
     return /** @type {Found} */ (found);
   }
 
-  /** Waits for a leader that all servers in its reach follow. @param {(leader: Server) => boolean} [isWanted] */
-  leader(isWanted = () => true) {
-    return this.expect('an election', () => {
+  /**
+   * Waits for a leader that all servers in its reach follow.
+   * @param {(leader: Server) => boolean} [isWanted]
+   * @param {string} [what] is expected, if that is not an election
+   */
+  leader(isWanted = () => true, what = 'an election') {
+    return this.expect(what, () => {
       const leader = this.cluster.settledLeader();
       return leader && isWanted(leader) && leader;
     });
   }
 
-  /** Ends all faults. */
-  async endFaults() {
-    const status = await this.cluster.act({ do: 'status' });
-    if (hasLinkFaults(status)) await this.cluster.act({ do: 'heal' });
-    for (const { id, process } of status.nodes) {
-      if (process !== 'running') await this.cluster.act({ do: process === 'down' ? 'restart' : 'resume', id });
-    }
+  /** Ends all faults, and removes the servers that the story has added. */
+  async cleanUp() {
+    for (const action of this.#undoing(await this.cluster.act({ do: 'status' }))) await this.cluster.act(action);
+  }
+
+  /** Does the same for a page that is being closed, which gets no response to wait for. */
+  cleanUpAtOnce() {
+    const { status } = this.cluster.backend;
+    if (status) Promise.allSettled(this.#undoing(status).map((action) => this.cluster.act(action)));
+  }
+
+  /** @param {Status} status @returns {Action[]} */
+  #undoing(status) {
+    const added = status.nodes.filter(({ id }) => this.#added.has(id));
+    // A removal needs a majority, so the faults end first.
+    return [...curesOf(status), ...added.map(({ id }) => /** @type {Action} */ ({ do: 'remove', id }))];
   }
 
   /** Ends all faults, and returns the leader once all voters follow it. */
   async restore() {
     this.#checkPresence();
-    await this.endFaults();
     const { cluster } = this;
+    for (const action of curesOf(await cluster.act({ do: 'status' }))) await cluster.act(action);
     return this.leader(
       (leader) => !leader.members.old_voters && cluster.world.reachedBy(leader).length === leader.members.voters.length,
+      'the recovery of all servers',
     );
   }
 
@@ -178,6 +200,14 @@ export class Stage {
     await this.retry(() => this.cluster.backend.write(id, key, value, 5_000));
   }
 
+  /** Writes through a server without a majority. Returns the failure, if any. @param {number} id @param {string} value */
+  async writeInVain(id, value) {
+    const failure = await this.cluster.write(id, this.key, value, FUTILE_MS);
+    // The story would take a missing permission for the work of Raft.
+    if (isDenial(failure)) throw failure;
+    return failure;
+  }
+
   /** @param {number} id @param {string} key */
   read(id, key) {
     return this.retry(() => this.cluster.backend.read(id, key));
@@ -194,9 +224,19 @@ export class Stage {
       try {
         return await request();
       } catch (error) {
-        if (attempt === MAX_ATTEMPTS) throw error;
+        if (attempt === MAX_ATTEMPTS || isDenial(error)) throw error;
         await this.cluster.backend.next();
       }
     }
   }
+}
+
+/** Returns the actions that end all faults. @param {Status} status */
+function curesOf(status) {
+  /** @type {Action[]} */
+  const cures = hasLinkFaults(status) ? [{ do: 'heal' }] : [];
+  for (const { id, process } of status.nodes) {
+    if (process !== 'running') cures.push({ do: process === 'down' ? 'restart' : 'resume', id });
+  }
+  return cures;
 }
