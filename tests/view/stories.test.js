@@ -5,6 +5,7 @@ import { after, before, beforeEach, describe, test } from 'node:test';
 import { launch, NEEDS_BROWSER, Reader } from './support/browser.js';
 import { Cluster } from './support/cluster.js';
 import { HEALTHY } from './support/pages.js';
+import { openPlayground } from './support/playground.js';
 import { HOLDS, playStory, STORIES, stateOfStory } from './support/stories.js';
 
 const LAPTOP = { width: 1366, height: 768 };
@@ -72,6 +73,16 @@ describe('the stories', NEEDS_BROWSER, () => {
     await cluster.untilUnchanged();
     const { voters } = JSON.parse(await cluster.raftctl(['--output', 'json', 'member', 'list']));
     assert.deepEqual(voters, [1, 2, 3]);
+  });
+
+  test('removes it in the playground too', async (t) => {
+    const reader = await openPlayground(t, browser, '#seed=1');
+    await playStory(reader, 'A member is added', 1);
+    const added = reader.page.locator('#through option', { hasText: 'n4' });
+    await reader.sees('#story', /A majority is now 3 of 4/);
+    assert.equal(await added.count(), 1);
+    await reader.click('Close');
+    await added.waitFor({ state: 'detached' });
   });
 
   for (const title of ['An election', 'A member is added']) {
