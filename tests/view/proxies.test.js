@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { launch, NEEDS_BROWSER, needs, Reader } from './support/browser.js';
 import { Cluster } from './support/cluster.js';
+import { writeOnBothPages } from './support/pages.js';
 import { startProxy } from './support/proxies.js';
 import { redis } from './support/redis.js';
 
@@ -17,6 +18,13 @@ const SETUPS = [
   // Over HTTP/1, Traefik sometimes aborts the response to a request with a Content-Length, also in front of etcd:
   // https://github.com/traefik/traefik/issues/11767
   { program: 'traefik', scheme: 'http', isChunked: true },
+];
+
+const SETUPS_WITH_USERS = [
+  { program: 'nginx', scheme: 'http', addressOf: (url) => url },
+  { program: 'apache2', scheme: 'http', addressOf: (url) => url },
+  // An ingress ends TLS. People leave the closing slash out, and Traefik does not add it.
+  { program: 'traefik', scheme: 'h2c', addressOf: (url) => url.replace('http:', 'https:').slice(0, -1) },
 ];
 
 /** Reads a stream until its text matches. */
@@ -89,16 +97,7 @@ describe('behind a proxy', NEEDS_BROWSER, () => {
         const reader = await Reader.open(t, browser, proxy.url);
         const elsewhere = [];
         reader.page.on('request', (request) => request.url().startsWith(proxy.url) || elsewhere.push(request.url()));
-        await reader.sees('#sentence', /^n\d leads term \d+\. Its heartbeats/);
-        await reader.write(`${name}/written`, 'by the view', '1');
-
-        const data = await reader.page.getByRole('link', { name: 'Data' }).evaluate((link) => link.href);
-        await reader.page.goto(`${data}#${encodeURIComponent(`${name}/written`)}`);
-        await reader.sees('#value', /^by the view$/);
-        await reader.click('Edit');
-        await reader.page.getByLabel('Value', { exact: true }).fill('by the browser');
-        await reader.click(/^Save$/);
-        await reader.sees('#outcome', /was saved/);
+        await writeOnBothPages(reader, `${name}/written`);
 
         await redis(cluster.url, `SADD ${name} member`);
         await reader.click('Redis 0');
@@ -110,4 +109,19 @@ describe('behind a proxy', NEEDS_BROWSER, () => {
       });
     });
   }
+
+  // Last, since they need users.
+  describe('with users', () => {
+    const login = ['root', 'password of root'];
+    before(() => cluster.enableUsers(login[1]));
+
+    for (const { program, scheme, addressOf } of SETUPS_WITH_USERS) {
+      test(`both pages take a password through ${program}`, needs(program, `logins behind ${program}`), async (t) => {
+        const proxy = await startProxy(program, new URL(cluster.url).host, scheme);
+        proxies.push(proxy);
+        const reader = await Reader.open(t, browser, addressOf(proxy.url), { ignoreHTTPSErrors: true });
+        await writeOnBothPages(reader, `${program}/signed-in`, { login });
+      });
+    }
+  });
 });

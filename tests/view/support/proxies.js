@@ -12,6 +12,8 @@ const HOST = '127.0.0.77';
 
 const APACHE_MODULES = ['mpm_event', 'authz_core', 'proxy', 'proxy_http', 'filter', 'deflate'];
 
+const TRAEFIK_ROUTER = { rule: 'PathPrefix(`/raftd`)', middlewares: ['strip'], service: 'raftd' };
+
 /** The configuration file and the arguments of each program. */
 export const PROXIES = {
   nginx: ({ listen, node, folder, file }) => ({
@@ -37,11 +39,11 @@ export const PROXIES = {
     `,
     words: ['-DFOREGROUND', '-d', folder, '-f', file],
   }),
-  // The ingress of k3s.
+  // The ingress of k3s. It also takes TLS on the same port, with a certificate that it makes itself.
   traefik: ({ listen, node, file, scheme }) => ({
     text: JSON.stringify({
       http: {
-        routers: { raftd: { rule: 'PathPrefix(`/raftd`)', middlewares: ['strip'], service: 'raftd' } },
+        routers: { plain: TRAEFIK_ROUTER, secure: { ...TRAEFIK_ROUTER, tls: {} } },
         middlewares: { strip: { stripPrefix: { prefixes: ['/raftd'] } } },
         services: { raftd: { loadBalancer: { servers: [{ url: `${scheme}://${node}` }] } } },
       },
