@@ -15,6 +15,7 @@ use hyper::{Response, StatusCode};
 use tokio_util::sync::CancellationToken;
 
 use crate::memory::{Account, Pool};
+use crate::metadata::Metadata;
 use crate::meter::Meter;
 use crate::node::{Caller, Connect, Identity, LocalNode, Origin};
 use crate::reading::long::WithReads;
@@ -92,25 +93,26 @@ impl Gateway {
             })
             .map_err(|error| error.into())
             .boxed();
-        let failure = match self.try_respond(request, (method, encoding), body, connection).await {
+        let metadata = Metadata::of(&request.headers);
+        let failure = match self.try_respond(&metadata, (method, encoding), body, connection).await {
             Ok(response) => return response.map(|body| body.metered(meter, Ok(()))),
             Err(failure) => failure,
         };
-        let failure = if opens_watches { errors::resumable(failure, needs_leader(request)) } else { failure };
+        let failure = if opens_watches { errors::resumable(failure, metadata.needs_leader) } else { failure };
         encoding.failure(&failure).map(|body| body.metered(meter, Err(&failure)))
     }
 
     async fn try_respond(
         &self,
-        request: &Parts,
+        metadata: &Metadata<'_>,
         (method, encoding): (Result<Method, Status>, Encoding),
         body: RequestBody,
         connection: &Connection,
     ) -> Result<Response<ResponseBody>, Status> {
         let Connection { origin, account, .. } = connection;
-        let (method, needs_leader) = (method?, needs_leader(request));
+        let (method, needs_leader) = (method?, metadata.needs_leader);
         let mut requests = RequestStream::new(method, encoding, body, account)?;
-        if encoding == Encoding::Json && may_be_half_duplex(request) {
+        if encoding == Encoding::Json && metadata.may_be_half_duplex() {
             Box::pin(requests.read_ahead()).await?;
         }
         let mut exchange = Exchange { encoding, requests, connection, needs_leader };
@@ -119,10 +121,10 @@ impl Gateway {
             identity: if method == Method::Authenticate {
                 Identity::Anonymous
             } else {
-                identity(request, &origin.caller, &self.node)?
+                identity(metadata.token(), &origin.caller, &self.node)?
             },
             view: self.node.view().await?,
-            timeout: crate::deadline::timeout_of(header(request, "grpc-timeout")),
+            timeout: crate::deadline::timeout_of(metadata.timeout),
             node: Arc::clone(&self.node),
             origin: Arc::clone(origin),
             account: Arc::clone(account),
@@ -208,28 +210,9 @@ fn method_of(request: &Parts, encoding: Encoding) -> Result<Method, Status> {
     }
 }
 
-/// A call has a handful of headers. Comparing their names is quicker than parsing and hashing the wanted one.
-fn header<'a>(request: &'a Parts, wanted: &str) -> Option<&'a HeaderValue> {
-    request.headers.iter().find_map(|(name, value)| (name.as_str() == wanted).then_some(value))
-}
-
-/// A proxy such as Traefik discards the rest of a request once the response has begun, and then aborts the response too.
-fn may_be_half_duplex(request: &Parts) -> bool {
-    let is_forwarded = header(request, "x-forwarded-for").is_some();
-    let is_websocket = header(request, "sec-websocket-key").is_some();
-    is_forwarded && !is_websocket
-}
-
-/// Whether the client would rather fail than wait for a leader.
-fn needs_leader(request: &Parts) -> bool {
-    let is_set = |name| header(request, name).is_some_and(|value| value == "true");
-    is_set("hasleader") || is_set("grpc-metadata-hasleader")
-}
-
 /// A token goes before a certificate.
-fn identity(request: &Parts, caller: &Caller, node: &LocalNode) -> Result<Identity, Status> {
-    let token = ["token", "grpc-metadata-token", "authorization"].iter().find_map(|name| header(request, name));
-    match token.filter(|token| !token.is_empty()).map(|token| token.to_str().unwrap_or_default()) {
+fn identity(token: Option<&str>, caller: &Caller, node: &LocalNode) -> Result<Identity, Status> {
+    match token {
         Some(token) if node.takes_secrets_from(caller) => Ok(Identity::Token(token.to_owned())),
         Some(token) if names_a_user(token) => Err(errors::NOT_CONFIDENTIAL),
         // A proxy may pass on the credentials that were meant for itself.

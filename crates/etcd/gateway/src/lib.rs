@@ -29,6 +29,7 @@ mod allowance;
 mod deadline;
 mod gateway;
 mod memory;
+mod metadata;
 mod meter;
 mod node;
 mod reading;

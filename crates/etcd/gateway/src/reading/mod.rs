@@ -136,7 +136,9 @@ async fn read(
     selection.strip(&mut collected);
     if is_short {
         *room_bytes -= collected_bytes;
-        let kvs = collected.into_iter().map(|listed| key_value(listed.item)).collect();
+        // `collect` would reuse the vector, and then copy it to shrink it.
+        let mut kvs = Vec::with_capacity(collected.len());
+        kvs.extend(collected.into_iter().map(|listed| key_value(listed.item)));
         return Ok((RangeResponse { kvs, ..pass.summary() }, None));
     }
 
