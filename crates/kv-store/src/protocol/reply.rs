@@ -66,12 +66,12 @@ impl Reply {
         out.extend_from_slice(&self.results);
     }
 
-    /// Reads its bytes.
+    /// Reads its bytes. The results share their memory.
     ///
     /// # Errors
     /// If they are truncated, or of a later version.
-    pub fn decode(bytes: &[u8]) -> Result<Self, Unreadable> {
+    pub fn decode(bytes: &Bytes) -> Result<Self, Unreadable> {
         let (outcome, results) = postcard::take_from_bytes(bytes)?;
-        Ok(Self { outcome, results: Bytes::copy_from_slice(results) })
+        Ok(Self { outcome, results: bytes.slice_ref(results) })
     }
 }

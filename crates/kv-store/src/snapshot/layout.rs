@@ -6,7 +6,7 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::num::NonZeroU64;
 
-use bytes::BufMut;
+use bytes::{BufMut, Bytes};
 
 use super::fields::{Stop, array, bounded, content, count, number};
 use super::notes::{EncodedNotes, HeadNotes};
@@ -267,7 +267,7 @@ impl ReplyItem {
         let sequence = number(reader)?;
         let size = array(reader).map(u32::from_le_bytes)?;
         let size_bytes = bounded(size, MAX_REPLY_BYTES).ok_or(Damage::ReplySize { size_bytes: size })?;
-        let reply = Reply::decode(content(reader, size_bytes)?).map_err(Damage::Reply)?;
+        let reply = Reply::decode(&Bytes::copy_from_slice(content(reader, size_bytes)?)).map_err(Damage::Reply)?;
         if !has_ops && !reply.results.is_empty() {
             return Err(Damage::ReplyOrder { sequence }.into());
         }
