@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use kv_store::{ClusterCommand, DEFAULT_QUOTA_BYTES, KvStore, Policy, Stamp};
-use raft_core::{ClusterTime, Instant};
+use raft_core::{ClusterTime, Instant, LogIndex};
 use raft_node::Answer;
 
 use crate::context::Node;
@@ -37,7 +37,10 @@ pub(crate) struct Maintenance {
     pub(crate) is_quota_shared: bool,
     pending_commands: usize,
     next_check: Instant,
-    is_leader: bool,
+    /// The last entry that was applied at the latest check.
+    checked: LogIndex,
+    /// Whether something may fall due that cannot wait for the next heartbeat, at which the leader wakes up anyway.
+    needs_timer: bool,
 }
 
 impl Default for Maintenance {
@@ -48,7 +51,8 @@ impl Default for Maintenance {
             is_quota_shared: false,
             pending_commands: 0,
             next_check: Instant::default(),
-            is_leader: false,
+            checked: LogIndex(0),
+            needs_timer: false,
         }
     }
 }
@@ -79,13 +83,18 @@ impl Maintenance {
     pub(crate) fn propose_due(&mut self, now: Instant, policy: &Policy, node: &mut Node<'_>) -> bool {
         // The time that the proposal will be stamped with: what is due by then is done by it.
         let time = node.leader_time(now).filter(|_| self.former_policy.is_none() || node.has_applied_earlier_terms());
-        self.is_leader = time.is_some();
+        let may_rise = node.machine().feature_level() < node.supported_feature_levels().supported;
+        let is_rising = may_rise && time.is_some_and(|time| time < NEW_CLUSTER);
+        let has_changed = node.applied_index() > self.checked;
+        self.needs_timer = time.is_some() && (is_rising || has_changed || node.machine().store().lease_count() > 0);
+
         let Some(time) = time.filter(|_| self.pending_commands == 0 && now >= self.next_check) else { return false };
-        self.next_check = now.after(INTERVAL);
+        (self.next_check, self.checked) = (now.after(INTERVAL), node.applied_index());
         // A follower that waits for the feature level cannot tell the leader.
-        if time < NEW_CLUSTER && node.machine().feature_level() < node.supported_feature_levels().supported {
+        if is_rising {
             node.compare_states_soon();
         }
+
         let store = node.machine().store();
         // A shared quota may move in every round, so it is proposed beside the rest. Otherwise leases would not expire meanwhile.
         let quota = self.due_quota(policy, node.machine());
@@ -119,6 +128,6 @@ impl Maintenance {
     }
 
     pub(crate) fn next_wakeup(&self) -> Option<Instant> {
-        (self.is_leader && self.pending_commands == 0).then_some(self.next_check)
+        (self.needs_timer && self.pending_commands == 0).then_some(self.next_check)
     }
 }
