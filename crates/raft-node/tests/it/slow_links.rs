@@ -115,6 +115,25 @@ fn a_slow_transfer_shows_its_progress_on_both_sides() {
     assert!(cluster.logged(n(1)).contains("n3 has caught up after "), "{}", cluster.logged(n(1)));
 }
 
+#[test]
+fn a_new_leader_claims_nothing_about_the_log_of_a_member_that_has_not_replied() {
+    let mut cluster = Cluster::stopped(3, 8);
+    cluster.config.election_timeout_min = Duration::from_secs(3);
+    cluster.config.election_timeout_max = Duration::from_secs(6);
+    cluster.start_all();
+    cluster.run_for(Duration::from_secs(20));
+
+    let old = cluster.leader();
+    cluster.crash(old);
+    for _ in 0..200 {
+        cluster.run_for(Duration::from_millis(100));
+        for id in cluster.ids().into_iter().filter(|id| *id != old) {
+            assert_eq!(cluster.replica(id).catching_up(), []);
+        }
+    }
+    assert_ne!(cluster.leader(), old);
+}
+
 /// Loses the messages that have a command of more than a kilobyte.
 fn drop_large(_: NodeId, body: &Body) -> Fate {
     let is_large =

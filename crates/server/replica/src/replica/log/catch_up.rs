@@ -23,6 +23,8 @@ pub(in crate::replica) struct CatchUps {
     check_at: Instant,
     /// The commit index at the last check.
     target: LogIndex,
+    /// While this server leads: its term, and the first check in it.
+    leading: Option<(Term, Instant)>,
     behind: BTreeMap<NodeId, Transfer>,
     /// The size of this server's latest snapshot.
     latest_size_bytes: u64,
@@ -85,13 +87,18 @@ impl CatchUps {
     fn observe_followers(&mut self, shared: &Shared, raft: &Raft) -> Vec<NodeEvent> {
         let now = shared.now;
         let target = std::mem::replace(&mut self.target, raft.commit_index());
+        let followers = raft.matched();
+
+        // A leader knows nothing of the log of a member that has not replied to it.
+        let since = self.leading.filter(|(term, _)| *term == raft.term()).map_or(now, |(_, since)| since);
+        self.leading = (!followers.is_empty()).then_some((raft.term(), since));
+        let longest_silence = CHECK_INTERVAL.max(shared.config.protocol.election_timeout_max).min(now.since(since));
+
         let mut before = std::mem::take(&mut self.behind);
         let mut events = Vec::new();
-        let followers = raft.matched();
         self.sent.retain(|id, _| followers.iter().any(|(follower, _)| follower == id));
         for (id, matched) in followers {
             let known = before.remove(&id);
-            let longest_silence = CHECK_INTERVAL.max(shared.config.protocol.election_timeout_max);
             let is_reachable = raft.silence_of(id, now).is_some_and(|silence| silence < longest_silence);
             let is_behind = matched < target || raft.snapshot_progress(id).is_some();
             if is_behind && is_reachable {
