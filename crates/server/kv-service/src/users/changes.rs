@@ -25,11 +25,18 @@ pub(super) struct InitialRoot {
     next_attempt: Instant,
     /// Why the last attempt was not made.
     obstacle: String,
+    /// Whether the log has changes of users that wait for a leader, as after a restart. Then the password may well be set.
+    is_in_doubt: bool,
 }
 
 impl InitialRoot {
     pub(super) fn new(hash: PasswordHash) -> Self {
-        Self { hash, next_attempt: Instant::default(), obstacle: "the cluster has no leader yet".to_owned() }
+        Self {
+            hash,
+            next_attempt: Instant::default(),
+            obstacle: "the cluster has no leader yet".to_owned(),
+            is_in_doubt: false,
+        }
     }
 }
 
@@ -64,6 +71,9 @@ impl Users {
     /// A new cluster with an initial password is never open to everybody.
     pub(super) fn check_initialized(&self, context: &Context<'_, '_>) -> Result<(), RequestError> {
         match &self.initial_root {
+            Some(InitialRoot { is_in_doubt: true, .. }) if !context.store().auth().was_enabled() => {
+                Err(super::behind())
+            }
             Some(InitialRoot { obstacle, .. }) if !context.store().auth().was_enabled() => {
                 let message = format!("this node serves nothing until the initial root password is set: {obstacle}");
                 Err(rejection(RequestErrorKind::NoLeader, message))
@@ -77,7 +87,9 @@ impl Users {
         self.initial_root.take_if(|_| context.store().auth().was_enabled());
         let initial = self.initial_root.as_mut().filter(|initial| initial.next_attempt <= context.now)?;
         initial.next_attempt = context.now.after(INITIAL_PAUSE);
-        if !context.node.has_leader() || self.unapplied.exist(context.node) {
+        let has_changes = self.unapplied.exist(context.node);
+        initial.is_in_doubt = has_changes && !context.node.has_leader();
+        if has_changes || !context.node.has_leader() {
             return None;
         }
         let Err(error) = check_level(AUTH_LEVEL, "users", context.node).and_then(|()| check_peers(context.node)) else {
