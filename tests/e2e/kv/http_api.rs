@@ -265,7 +265,7 @@ fn it_has_the_defaults_and_guards_of_the_other_protocols() {
         (&["--trusted-proxies", "127.0.0.9", "--protocols", "kv"], None),
     ] {
         let cluster = Cluster::start_with(1, flags);
-        for path in ["/kv/?list", "/data/", "/data/main.js", "/data/redis/databases"] {
+        for path in ["/kv/?list", "/data/", "/data/main.js", "/data/rights", "/data/redis/databases"] {
             let response = request(&cluster.address(1), "GET", path, &[], b"").unwrap();
             let is_refused =
                 |reason| response.status == 403 && String::from_utf8_lossy(&response.body).contains(reason);

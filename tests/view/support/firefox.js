@@ -19,8 +19,6 @@ export const NEEDS_FIREFOX = needs('firefox-esr', 'the pages in Firefox', execut
 const PREFERENCES = {
   // Nobody is there to choose a certificate.
   'security.default_personal_cert': 'Select Automatically',
-  // A node refuses every request of a page without a certificate, and by default Firefox shows none with a preflight.
-  'network.cors_preflight.allow_client_cert': true,
   // Without motion the page needs far less CPU.
   'ui.prefersReducedMotion': 1,
   // The tests use only addresses, and the browser must not call its makers.

@@ -109,6 +109,8 @@ const LONG: &[Step] = &[
         TestPlayground("course.long.js lessons.test.js playground.long.js random-play.long.js"),
     )
     .after("build of the playground"),
+    Step::new("programs for the pages", Cargo("build -p xtask -p raftd -p raftctl")),
+    Step::new("long tests of the pages", Npm("run test-live")),
     Step::new("library in another project", Script("tests/deploy/library.sh")),
     Step::new("installation from git", Script("tests/deploy/install.sh")),
     Step::new("containers", Script("tests/deploy/containers.sh"))

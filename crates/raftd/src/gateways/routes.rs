@@ -159,7 +159,11 @@ impl Routes {
         if self.view.is_for_member(request, visit) {
             return self.view.relay.serve(&request.headers, body).await.map(Content::Whole);
         }
-        if let Some(restriction) = visit.restriction() {
+        // Firefox shows no certificate with the preflight of the live view, as the Fetch standard demands. Its response has no data.
+        let is_waived = |restriction: &Restriction| {
+            request.method == Method::OPTIONS && matches!(restriction, Restriction::NoCertificate)
+        };
+        if let Some(restriction) = visit.restriction().filter(|restriction| !is_waived(restriction)) {
             let status = match restriction {
                 Restriction::Plaintext | Restriction::NoCertificate => StatusCode::FORBIDDEN,
                 Restriction::TooManyConnections => StatusCode::SERVICE_UNAVAILABLE,
