@@ -45,7 +45,7 @@ pub(crate) fn reply(
     }
     let status = ResponseBody::NodeStatus(node_status(context.node));
     context.reply_with(request.id, Ok(status), raft_view::to_lines(&events).into());
-    Ok(BASE_EFFORT + events.len())
+    Ok(BASE_EFFORT + events.len() + wanted.entries.unwrap_or(0).min(Request::MAX_ENTRIES) as usize)
 }
 
 #[cfg(test)]

@@ -16,13 +16,19 @@ pub struct Request {
     pub after: Option<Cursor>,
     /// How much the events show of the data.
     pub detail: Detail,
+    /// How many entries at the end of the log a state lists one by one, if that is more than usual.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub entries: Option<u64>,
 }
 
 impl Request {
+    /// The most [`entries`](Self::entries) that a server lists.
+    pub const MAX_ENTRIES: u64 = 1_000;
+
     /// Requests the events since `after`.
     #[must_use]
     pub const fn new(after: Option<Cursor>, detail: Detail) -> Self {
-        Self { after, detail }
+        Self { after, detail, entries: None }
     }
 
     /// Encodes it for raftd's native protocol.

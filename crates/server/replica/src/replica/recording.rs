@@ -25,7 +25,7 @@ impl<M: StateMachine, W> Replica<M, W> {
                 .insert(id.as_u64().to_string(), self.client_address(id).unwrap_or(&member.address).to_owned());
         }
         let (recorder, subject) = self.shared.recorder();
-        recorder.read(subject, request.after, header)
+        recorder.read(subject, request, header)
     }
 
     /// Leaves no events out, whatever the load.

@@ -1,12 +1,14 @@
 //! The full state of the protocol as an event, and the events that lead from one state to the next.
 
 use raft_core::{Effect, Incarnation, Instant, Log, LogIndex, LogPosition, NodeId, Raft, Term, Write};
-use raft_view::{Kind, Run, State};
+use raft_view::{Kind, Request, Run, State};
 
 use super::convert::{self, Describe};
 
 /// How many entries at the end of the log a state lists one by one.
 const LISTED_ENTRIES: u64 = 12;
+/// It lists further ones on request, but of no more bytes than this: each is decoded on the event loop.
+const MAX_LISTED_BYTES: u64 = 4 << 20;
 /// For how many terms it has the entries before those, as one run each.
 const LISTED_TERMS: usize = 8;
 /// A larger batch is recorded without its commands.
@@ -130,7 +132,13 @@ pub(super) fn timer(now: Instant, raft: &Raft) -> Option<Kind> {
     raft.election_deadline().map(|deadline| Kind::Timer { us: convert::microseconds(deadline.since(now)) })
 }
 
-pub(super) fn state(raft: &Raft, incarnation: Incarnation, applied: LogIndex, describe: Describe) -> Kind {
+pub(super) fn state(
+    raft: &Raft,
+    incarnation: Incarnation,
+    applied: LogIndex,
+    entries: Option<u64>,
+    describe: Describe,
+) -> Kind {
     Kind::State(Box::new(State {
         incarnation: incarnation.0,
         role: convert::role(raft.role()),
@@ -138,7 +146,7 @@ pub(super) fn state(raft: &Raft, incarnation: Incarnation, applied: LogIndex, de
         vote: raft.hard_state().voted_for.map(NodeId::as_u64),
         leader: raft.leader().map(NodeId::as_u64),
         base: convert::position(raft.log().base()),
-        log: end_of(raft.log(), describe),
+        log: end_of(raft.log(), entries, describe),
         synced: raft.durable_index().0,
         commit: raft.commit_index().0,
         applied: applied.0,
@@ -146,8 +154,23 @@ pub(super) fn state(raft: &Raft, incarnation: Incarnation, applied: LogIndex, de
     }))
 }
 
-fn end_of(log: &Log, describe: Describe) -> Vec<Run> {
-    let listed = LogIndex(log.last_index().0.saturating_sub(LISTED_ENTRIES)).max(log.last_evicted()).next();
+/// The index of the first entry that is listed, if so many `entries` are wanted.
+fn first_listed(log: &Log, entries: u64) -> LogIndex {
+    let first_of = |count| LogIndex(log.last_index().0.saturating_sub(count)).max(log.last_evicted()).next();
+    let (usual, wanted) = (first_of(LISTED_ENTRIES), first_of(entries.min(Request::MAX_ENTRIES)));
+
+    let further: Vec<_> =
+        log.range(wanted, log.last_index()).take_while(|entry| entry.position.index < usual).collect();
+    let mut size_bytes = 0;
+    let fitting = further.into_iter().rev().take_while(|entry| {
+        size_bytes += entry.size_bytes() as u64;
+        size_bytes <= MAX_LISTED_BYTES
+    });
+    fitting.last().map_or(usual, |entry| entry.position.index)
+}
+
+fn end_of(log: &Log, entries: Option<u64>, describe: Describe) -> Vec<Run> {
+    let listed = first_listed(log, entries.unwrap_or(0).max(LISTED_ENTRIES));
     let earlier = log.terms().filter(|(first, _)| first.index < listed).take(LISTED_TERMS);
     let mut runs: Vec<Run> =
         earlier.map(|(first, last)| convert::run(first, last.index.next().min(listed).0 - first.index.0)).collect();

@@ -20,7 +20,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use raft_core::{Body, Effect, Incarnation, Instant, LogIndex, NodeId, Raft, WriteNumber};
 use raft_net::peer::SendError;
-use raft_view::{Cursor, Event, Gap, Header, Kind};
+use raft_view::{Cursor, Event, Gap, Header, Kind, Request};
 
 use self::budget::Budget;
 use self::buffer::Buffer;
@@ -173,7 +173,7 @@ impl Recorder {
         self.budget.refill(raft, self.buffer.end());
         if self.reported.is_none() {
             self.reported = Some(Reported::of(raft, subject.applied));
-            self.state(subject).into_iter().for_each(|kind| self.buffer.push(subject.now, kind));
+            self.state(subject, None).into_iter().for_each(|kind| self.buffer.push(subject.now, kind));
         }
     }
 
@@ -215,7 +215,8 @@ impl Recorder {
                 let sync = self.persisted.take().map(|WriteNumber(number)| Kind::Sync { number, index, us });
                 let changes = reported.follow_step(now, raft, effects, self.describe);
                 sync.into_iter().chain(changes).for_each(|kind| self.buffer.push(now, kind));
-                changes::replaces_log(effects).then(|| changes::state(raft, self.incarnation, applied, self.describe))
+                changes::replaces_log(effects)
+                    .then(|| changes::state(raft, self.incarnation, applied, None, self.describe))
             }
             Observation::Applied => reported.follow_applied(applied),
             Observation::Requested { id, kind, command } => match self.buffer.last_unread() {
@@ -238,11 +239,11 @@ impl Recorder {
         kind.into_iter().for_each(|kind| self.buffer.push(now, kind));
     }
 
-    /// Returns `header`, completed, and the events since `after`. If those are gone, the present state replaces them.
-    pub(crate) fn read(&mut self, subject: Subject<'_>, after: Option<Cursor>, mut header: Header) -> Vec<Event> {
+    /// Returns `header`, completed, and the events since the cursor of `request`. If those are gone, the present state replaces them.
+    pub(crate) fn read(&mut self, subject: Subject<'_>, request: Request, mut header: Header) -> Vec<Event> {
         self.run(subject);
         let (incarnation, end) = (self.incarnation.0, self.buffer.end());
-        let from = after.map(|after| if after.incarnation == incarnation { after.next } else { 0 });
+        let from = request.after.map(|after| if after.incarnation == incarnation { after.next } else { 0 });
         let (next, events) = match self.buffer.read(from, MAX_EVENTS_PER_READ).zip(from) {
             Some((events, from)) => (from + events.len() as u64, events),
             None => {
@@ -253,7 +254,7 @@ impl Recorder {
                     end,
                     missed
                         .into_iter()
-                        .chain(self.state(subject))
+                        .chain(self.state(subject, request.entries))
                         .chain(skipping)
                         .map(|kind| (subject.now, kind))
                         .collect(),
@@ -272,9 +273,9 @@ impl Recorder {
         std::iter::once((subject.now, Kind::Header(Box::new(header)))).chain(events).map(event).collect()
     }
 
-    fn state(&self, subject: Subject<'_>) -> Vec<Kind> {
+    fn state(&self, subject: Subject<'_>, entries: Option<u64>) -> Vec<Kind> {
         let Some(raft) = subject.raft else { return Vec::new() };
-        let state = changes::state(raft, self.incarnation, subject.applied, self.describe);
+        let state = changes::state(raft, self.incarnation, subject.applied, entries, self.describe);
         std::iter::once(state).chain(changes::timer(subject.now, raft)).collect()
     }
 }
