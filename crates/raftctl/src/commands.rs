@@ -12,6 +12,8 @@
 
 /// Start here: `get`, `set`, `scan`, `del` and `txn`.
 pub(crate) mod keys {
+    mod edit;
+    pub(crate) mod get;
     pub(crate) mod kv;
     pub(crate) mod range;
     pub(crate) mod txn;
@@ -48,7 +50,7 @@ pub(crate) mod admin {
 }
 
 /// The data movers, which are a third of this crate.
-mod movers;
+pub(crate) mod movers;
 
 pub(crate) mod completions;
 pub(crate) mod help;

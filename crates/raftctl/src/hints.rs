@@ -6,9 +6,6 @@ use crate::words::printable;
 /// Lower-case words, and the hint for them.
 type Hints = &'static [(&'static [&'static str], &'static str)];
 
-pub(crate) const BARE_JSON: &str =
-    r#"the double quotes are removed, as in a shell; to keep them, put JSON in single quotes: '{"a":1}'"#;
-
 const SET_WITH_TTL: &str = "`set KEY VALUE --ttl 10s` sets a key that expires";
 const SET_IF_ABSENT: &str = "`set KEY VALUE --if-absent` sets only a new key";
 const GET_SEVERAL: &str = "`scan PREFIX` and `txn 'then get a; get b'` read several keys";
@@ -23,7 +20,7 @@ const COMMANDS: Hints = &[
     (&["delete", "unlink"], "`del` deletes keys"),
     (&["replay"], "`raftd replay` plays the log of a stopped node back (docs/operate/inspect.md)"),
     (&["undo", "rollback"], "`revert` puts keys back as they were"),
-    (&["dump"], "`export` writes keys to standard output"),
+    (&["dump"], "`export` writes keys to standard output, or to a file"),
     (&["endpoint", "info", "cluster", "conninfo"], "`status` and `health` describe the nodes"),
     (&["exists"], "`get KEY` says whether a key exists, also by its exit code"),
     (&["ping"], "`health` checks that the cluster serves requests"),
@@ -47,7 +44,8 @@ const COMMANDS: Hints = &[
     (&["config"], "the settings are flags of the server; `raftd --help` lists them"),
     (&["c", "connect"], "`--endpoints` names the nodes when you start raftctl"),
     (&["i", "source"], "`raftctl < FILE` runs a script"),
-    (&["x"], "`--output json` prints all fields"),
+    (&["x", "stat", "object"], "`get KEY --full` shows the revision, version and expiry of a key"),
+    (&["e", "vi", "vim", "nano"], "`edit KEY` opens a value in your editor"),
     (&["q", ":q", "bye", "logout"], "`exit` or Ctrl-D leaves the REPL"),
     (&["h", "man", "--help", "-h"], "`help` lists the commands"),
     (&["raftctl", "etcdctl", "redis-cli"], "leave out the name of the program"),
@@ -95,7 +93,10 @@ pub(crate) fn for_flag(spelling: &[u8]) -> Option<&'static str> {
 /// The hint for a command with too many positional arguments.
 pub(crate) fn for_surplus(command: &str, words: &[Vec<u8>]) -> Option<&'static str> {
     if words.iter().any(|word| matches!(word.as_slice(), b"|" | b">" | b">>" | b"<")) {
-        return Some("pipes and redirections work in your shell, as in `raftctl scan | less`");
+        return Some(match command {
+            "get" | "set" | "export" => "--file FILE names a file; pipes and redirections work in your shell",
+            _ => "pipes and redirections work in your shell, as in `raftctl scan | less`",
+        });
     }
     if words.iter().any(|word| word.ends_with(b";") || word == b"&&") {
         return Some("write one command per line, without a semicolon");

@@ -38,6 +38,7 @@ mod server_texts;
 mod session;
 mod shell;
 mod spec;
+mod state_folder;
 mod text_input;
 pub mod tooling;
 pub mod words;

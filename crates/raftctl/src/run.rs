@@ -1,7 +1,9 @@
 //! The process: a single command, a script or the REPL, and its exit code.
 
 use std::ffi::OsString;
+use std::fs::File;
 use std::io::{self, IsTerminal, Write};
+use std::os::fd::AsFd;
 use std::process::ExitCode;
 
 use crate::commands;
@@ -79,7 +81,7 @@ fn execute<Out: Write + Send, Notes: Write + Send>(
 
     let ended = match invocation {
         Some(invocation) => run(invocation, output).and_then(|outcome| output.write_outcome(&outcome)),
-        None => script::run(io::stdin().lock(), line.flags.keep_going, output, run),
+        None => script::run(File::from(io::stdin().as_fd().try_clone_to_owned()?), line.flags.keep_going, output, run),
     };
 
     // A pending name lookup cannot be cancelled, and may take long.

@@ -144,6 +144,8 @@ pub(crate) enum Mode {
     Stream,
     /// It ends with a result at Ctrl-C, so the REPL cancels it only at the second one.
     EndsAtInterrupt,
+    /// It gives the terminal to another program, so a script cannot run it, and the REPL leaves it alone.
+    TakesTerminal,
     /// It cannot run in a script or the REPL, for this reason.
     Alone(&'static str),
     /// As [`Mode::Alone`], and it writes data to standard output, so its report goes to standard error.
@@ -157,7 +159,7 @@ impl Mode {
     pub(crate) const fn only_alone(self) -> Option<&'static str> {
         match self {
             Self::Alone(reason) | Self::WritesData(reason) | Self::Converts(reason) => Some(reason),
-            Self::Ordinary | Self::Offline | Self::Stream | Self::EndsAtInterrupt => None,
+            Self::Ordinary | Self::Offline | Self::Stream | Self::EndsAtInterrupt | Self::TakesTerminal => None,
         }
     }
 }

@@ -11,6 +11,11 @@
 //!
 //! There are no variables, no globs, no `;`, `|` or `>`, and no comments in the middle of a line. Words are bytes, so keys and
 //! values need not be UTF-8.
+//!
+//! The prompt, scripts, pasted text and the inside of `txn` all use this grammar, and its check for `mistakes`.
+
+pub(crate) mod ends;
+pub(crate) mod mistakes;
 
 use crate::output::escape::controls_terminal;
 
@@ -109,24 +114,18 @@ pub fn split(line: &[u8]) -> Result<Vec<Vec<u8>>, SplitError> {
     Ok(words)
 }
 
-/// Whether `line` has a word that looks like JSON, and that loses double quotes when the line is split.
-pub(crate) fn has_bare_json(line: &[u8]) -> bool {
-    let is_blank = |byte| matches!(byte, b' ' | b'\t');
-    let quotes = |text: &[u8]| text.split(|byte| *byte == b'"').count();
+/// Returns the start and the end of each word, quotes included. An incomplete or invalid word extends to the end.
+pub(crate) fn spans(line: &[u8]) -> Vec<(usize, usize)> {
+    let is_blank = |byte| matches!(byte, b' ' | b'\t' | b'\n');
+    let (mut spans, mut at) = (Vec::new(), gap_end(line, 0, is_blank));
 
-    let mut at = gap_end(line, 0, is_blank);
-    while let Some(first) = line.get(at)
-        && let Ok((word, end)) = word_at(line, at, is_blank)
-    {
-        let typed = line.get(at..end).unwrap_or_default();
-        if matches!(first, b'{' | b'[') && quotes(&word) < quotes(typed) {
-            return true;
-        }
-
+    while at < line.len() {
+        let end = word_at(line, at, is_blank).map_or(line.len(), |(_, end)| end);
+        spans.push((at, end));
         at = gap_end(line, end, is_blank);
     }
 
-    false
+    spans
 }
 
 /// Whether `word` begins like a negative number, which no flag does.
@@ -143,27 +142,6 @@ pub(crate) fn gap_end(line: &[u8], mut at: usize, is_blank: impl Fn(u8) -> bool)
             _ => return at,
         }
     }
-}
-
-/// Splits typed or pasted text into commands. Each ends with its line, unless a quote is open or the line ends in a backslash.
-/// Comments always end with their line.
-pub(crate) fn commands(text: &[u8]) -> impl Iterator<Item = &[u8]> {
-    let mut rest = Some(text);
-    std::iter::from_fn(move || {
-        let text = rest?;
-        let is_end = |byte| byte == b'\n';
-        let end = if text.trim_ascii_start().starts_with(b"#") {
-            let begin = text.len() - text.trim_ascii_start().len();
-            text.iter().skip(begin).position(|byte| is_end(*byte)).map_or(text.len(), |length| begin + length)
-        } else {
-            // Invalid text is one command to its end, and rejected as such.
-            word_at(text, 0, is_end).map_or(text.len(), |(_, end)| end)
-        };
-
-        let (command, behind) = text.split_at_checked(end)?;
-        rest = behind.split_first().map(|(_, behind)| behind);
-        Some(command)
-    })
 }
 
 /// Returns the word that begins at byte `at`, and its end: an unquoted byte that `ends` it, or the end of the line.
@@ -296,16 +274,6 @@ mod tests {
 
     use super::*;
 
-    #[test]
-    fn json_that_loses_its_quotes_is_noticed() {
-        for line in [r#"set a {"max":1}"#, r#"set a ["x","y"] --ttl 1s"#, r#"cas a 1 [{"a b":1}]"#] {
-            assert!(has_bare_json(line.as_bytes()), "{line}");
-        }
-        for line in [r#"set a '{"max":1}'"#, r#"set a {\"max\":1}"#, r#"set a "{1}""#, "set a [1,2]", r#"set "a" b"#] {
-            assert!(!has_bare_json(line.as_bytes()), "{line}");
-        }
-    }
-
     #[track_caller]
     fn words(line: &str, expected: &[&str]) {
         let expected: Vec<Vec<u8>> = expected.iter().map(|word| word.as_bytes().to_vec()).collect();
@@ -339,15 +307,9 @@ mod tests {
     }
 
     #[test]
-    fn each_line_is_a_command_unless_it_continues() {
-        let commands = |text: &str| -> Vec<String> {
-            commands(text.as_bytes()).map(|command| String::from_utf8(command.to_vec()).unwrap()).collect()
-        };
-        assert_eq!(commands("set a 1"), ["set a 1"]);
-        assert_eq!(commands("set a 1\nset b 2\n"), ["set a 1", "set b 2", ""]);
-        assert_eq!(commands("set a 'x\ny'\nset b \\\n2"), ["set a 'x\ny'", "set b \\\n2"]);
-        assert_eq!(commands("# don't\n  # it's\nget a"), ["# don't", "  # it's", "get a"]);
-        assert_eq!(commands("get 'a\nget b"), ["get 'a\nget b"]);
+    fn a_span_includes_its_quotes() {
+        assert_eq!(spans(b"a 'b c' d\\ e"), [(0, 1), (2, 7), (8, 12)]);
+        assert_eq!(spans(br"set $'a\' b' c"), [(0, 3), (4, 12), (13, 14)], "an escaped quote ends no word");
     }
 
     #[test]

@@ -41,16 +41,17 @@ fn a_node_without_a_cluster_says_that_it_has_no_log() {
 }
 
 #[test]
-fn the_limit_is_what_a_node_tells() {
+fn the_limit_decides_how_far_back_it_looks() {
     let cluster = Cluster::start(1);
     let ctl = cluster.ctl();
-    assert_eq!(ctl.run_with_input(&[], "set a 1\n".repeat(20).as_bytes()).code, 0);
+    assert_eq!(ctl.run_with_input(&[], "set a 1\n".repeat(50).as_bytes()).code, 0);
 
     let entries = |line| done(&ctl, line)["nodes"][0]["entries"].as_array().unwrap().clone();
-    let all = entries("log");
-    assert!(all.len() == 12 && all.iter().all(|entry| entry["command"].is_object()), "{all:?}");
-    assert_eq!(entries("log --limit 2").len(), 2);
-    assert!(ended(&ctl, "log --limit 13", 2)["message"].as_str().unwrap().contains("from 1 to 12"));
+    for (line, count) in [("log", 12), ("log --limit 2", 2), ("log --limit 40", 40)] {
+        let all = entries(line);
+        assert!(all.len() == count && all.iter().all(|entry| entry["command"].is_object()), "{line}: {all:?}");
+    }
+    assert!(ended(&ctl, "log --limit 1001", 2)["message"].as_str().unwrap().contains("from 1 to 1000"));
 }
 
 #[test]

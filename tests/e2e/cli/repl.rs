@@ -1,5 +1,6 @@
 //! The REPL on a terminal: Tab, Ctrl-C, and events that appear above the line.
 
+mod documents;
 mod keys;
 mod pastes;
 
@@ -92,7 +93,7 @@ fn the_prompt_shows_the_leader_and_tab_completes() {
     // The prompt shows the leader once the REPL has found it.
     answers(&mut terminal, "get visits", "1");
     enter(&mut terminal, "");
-    sees(&mut terminal, &format!("(leader n{leader}, term "));
+    sees(&mut terminal, &format!("(leader n{leader}) "));
     sees(&mut terminal, PROMPT);
     // A command, a flag, a key, and a key that needs quotes.
     for (typed, completed) in
@@ -166,7 +167,7 @@ fn events_and_leader_changes_appear_above_the_line() {
     sees(&mut terminal, " is the leader, term ");
     // The unfinished line follows, with its prompt.
     let next = cluster.leader();
-    sees(&mut terminal, &format!("{} (leader n{next}, term ", cluster.address(next)));
+    sees(&mut terminal, &format!("(leader n{next}) "));
     sees(&mut terminal, "raftctl> set config/a ");
     // The watch has resumed at another node.
     answers(&mut terminal, "9", "set, revision 3");
@@ -357,9 +358,10 @@ fn values_can_be_seen_as_stored_but_never_control_the_terminal() {
     for line in ["get json", "get json --raw", "scan json", "history json", "txn 'then get json'"] {
         answers(&mut terminal, line, json);
     }
-    answers(&mut terminal, "get text", "--raw shows it as stored");
-    answers(&mut terminal, "get text --raw", "C:\\temp\r\nD:\r\n");
-    answers(&mut terminal, "get control --raw", r"\u{1b}[2J\r");
+    for flag in ["", "--raw"] {
+        answers(&mut terminal, &format!("get text {flag}"), "C:\\temp\r\nD:\r\n");
+        answers(&mut terminal, &format!("get control {flag}"), r"\u{1b}[2J\r");
+    }
     answers(&mut terminal, "get absent --raw", "not found");
 }
 

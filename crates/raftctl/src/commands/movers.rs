@@ -11,7 +11,7 @@ pub(crate) mod backup;
 mod batches;
 mod etcd;
 pub(crate) mod export;
-mod file;
+pub(crate) mod file;
 pub(crate) mod import;
 mod overload;
 mod preflight;

@@ -7,36 +7,11 @@ use serde::de::IgnoredAny;
 /// Escapes `bytes` for a terminal: control characters, direction marks, invalid UTF-8 and the backslash.
 #[must_use]
 pub(crate) fn escape(bytes: &[u8]) -> String {
-    escape_with(bytes, |escaped, character| escaped.extend(character.escape_default()))
-}
-
-/// As [`escape`], but backslashes, tabs and line ends stay, so that text looks as it was stored.
-pub(crate) fn escape_controls(bytes: &[u8]) -> String {
-    escape_with(bytes, String::push)
-}
-
-/// Whether a terminal can show `bytes` as they are.
-pub(crate) fn is_plain_text(bytes: &[u8]) -> bool {
-    escape_controls(bytes).as_bytes() == bytes
-}
-
-/// As [`escape`], but JSON on one line stays as it is: its backslashes are escapes already.
-pub(crate) fn escape_unless_json(bytes: &[u8]) -> String {
-    let is_json = |text| serde_json::from_str::<IgnoredAny>(text).is_ok();
-    match str::from_utf8(bytes) {
-        Ok(text) if !text.contains(controls_terminal) && is_json(text) => text.to_owned(),
-        Ok(_) | Err(_) => escape(bytes),
-    }
-}
-
-/// `push_ambiguous` appends the characters that are harmless, but could be taken for an escape or a separator.
-fn escape_with(bytes: &[u8], push_ambiguous: impl Fn(&mut String, char)) -> String {
     let mut escaped = String::with_capacity(bytes.len());
     for chunk in bytes.utf8_chunks() {
         for character in chunk.valid().chars() {
             match character {
-                '\\' | '\n' | '\t' => push_ambiguous(&mut escaped, character),
-                '\r' => escaped.extend(character.escape_default()),
+                '\\' | '\n' | '\t' | '\r' => escaped.extend(character.escape_default()),
                 other => push_harmless(&mut escaped, other),
             }
         }
@@ -46,6 +21,29 @@ fn escape_with(bytes: &[u8], push_ambiguous: impl Fn(&mut String, char)) -> Stri
         }
     }
     escaped
+}
+
+/// Leaves text as it is if a terminal can show it. Other text is escaped line by line.
+pub(crate) fn escape_document(bytes: &[u8]) -> String {
+    let Ok(text) = str::from_utf8(bytes) else { return escape(bytes) };
+
+    // Nobody would notice the end of an only line, which makes it another value.
+    if let Some(line) = text.strip_suffix('\n').filter(|line| !line.contains('\n')) {
+        return escape_unless_json(line.as_bytes()) + r"\n";
+    }
+    if !text.contains(|character| controls_terminal(character) && !matches!(character, '\n' | '\t')) {
+        return text.to_owned();
+    }
+    Vec::from_iter(bytes.split(|byte| *byte == b'\n').map(escape)).join("\n")
+}
+
+/// As [`escape`], but JSON on one line stays as it is: its backslashes are escapes already.
+pub(crate) fn escape_unless_json(bytes: &[u8]) -> String {
+    let is_json = |text| serde_json::from_str::<IgnoredAny>(text).is_ok();
+    match str::from_utf8(bytes) {
+        Ok(text) if !text.contains(controls_terminal) && is_json(text) => text.to_owned(),
+        Ok(_) | Err(_) => escape(bytes),
+    }
 }
 
 /// Escapes only what a terminal would interpret in a message.

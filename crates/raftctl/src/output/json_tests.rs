@@ -9,7 +9,8 @@ use crate::commands::coordination::watch::{Event, Watching};
 use crate::commands::inspection::bench::Measured;
 use crate::commands::inspection::hash::{Compared, Hashes};
 use crate::commands::inspection::status::{Node, NodeState, Status, StatusReport};
-use crate::commands::keys::kv::{Got, Incremented, Swapped, Value, Written};
+use crate::commands::keys::get::{Got, Value};
+use crate::commands::keys::kv::{Incremented, Swapped, Written};
 use crate::commands::keys::range::{Deleted, Entry, Page, Scanned};
 use crate::commands::keys::txn::{Step, Transacted};
 use crate::error::{CommandError, Exit, FailureKind};
@@ -34,7 +35,7 @@ fn value(value: &[u8]) -> Option<Value> {
 }
 
 fn got(key: &[u8], found: Option<Value>) -> Got {
-    Got { key: key.into(), found, revision: 11, expiry: None, raw: false }
+    Got { key: key.into(), found, revision: 11, expiry: None, ..Got::default() }
 }
 
 #[test]

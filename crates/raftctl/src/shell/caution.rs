@@ -16,7 +16,6 @@ pub(crate) fn run<S>(
     ask: impl Fn(&mut S, &str) -> Option<String>,
     mut run: impl FnMut(&mut S, &Invocation) -> io::Result<Outcome>,
 ) -> io::Result<Outcome> {
-    let can_ask = io::stdin().is_terminal() && io::stderr().is_terminal();
     let agrees = |shell: &mut S, question: &str| {
         matches!(&*ask(shell, question).unwrap_or_default().trim().to_lowercase(), "y" | "yes")
     };
@@ -28,13 +27,17 @@ pub(crate) fn run<S>(
     let outcome = run(shell, invocation)?;
     let proposal = outcome.as_ref().ok().and_then(|report| invocation.command.proposal_of_any(&**report));
     let Some(Proposal { question, declined, command }) = proposal else { return Ok(outcome) };
-    if question.as_deref().is_some_and(|question| can_ask && !agrees(shell, question)) {
+    if question.as_deref().is_some_and(|question| can_ask() && !agrees(shell, question)) {
         return Ok(Err(invocation.spec.blame(CommandError::usage(declined).cancelled())));
     }
     run(shell, &Invocation::new(invocation.spec, command))
 }
 
-/// Asks on the terminal of a single command.
+pub(crate) fn can_ask() -> bool {
+    io::stdin().is_terminal() && io::stderr().is_terminal()
+}
+
+/// Asks on a terminal that no line editor has.
 pub(crate) fn ask(question: &str) -> Option<String> {
     eprint!("{question}");
     let mut answer = String::new();

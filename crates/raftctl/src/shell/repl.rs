@@ -4,14 +4,13 @@
 //! errors do not. Watches run in the background: their events, and changes of leader, appear above the line.
 
 mod above;
+mod choices;
 mod helper;
 mod input;
 mod interrupts;
 mod keys;
 mod line;
 mod observer;
-mod quoting_checks;
-mod raw;
 
 use std::io::{self, IsTerminal, Write};
 use std::ops::ControlFlow;
@@ -30,18 +29,21 @@ use self::interrupts::Interrupts;
 use self::keys::LiveKeys;
 pub use self::line::Typed;
 use self::observer::Observer;
-use self::quoting_checks::QuotingMistake;
 use super::{caution, script};
+use crate::commands::keys::get::{Get, Shape};
+use crate::commands::keys::kv::Set;
 use crate::commands::keys::range::confirm_delete::ConfirmDelete;
 use crate::commands::repl::{Clear, ShellCommand};
 use crate::error::{CommandError, Exit, FailureKind};
+use crate::extra;
 use crate::flags::Flags;
 use crate::output::escape::harmless;
 use crate::output::text::counted;
 use crate::output::{self, Finished, Outcome, Output, Terminal};
 use crate::session::Session;
 use crate::spec::{Invocation, Mode};
-use crate::{extra, words};
+use crate::words::ends;
+use crate::words::mistakes::QuotingMistake;
 
 /// The maximum number of concurrent watches.
 const MAX_WATCHES: usize = 100;
@@ -130,13 +132,15 @@ impl<'a> Repl<'a> {
         text: &str,
         output: &mut Output<Out, Notes>,
     ) -> io::Result<ControlFlow<()>> {
-        let is_command = |command: &&[u8]| !matches!(parse(command), Ok(None));
-        let is_block = words::commands(text.as_bytes()).filter(is_command).nth(1).is_some();
+        let is_command = |command: &&[u8]| !matches!(command.trim_ascii(), [] | [b'#', ..]);
+        let all: Vec<&[u8]> = ends::commands(text.as_bytes()).collect();
+        let is_block = all.iter().copied().filter(is_command).nth(1).is_some();
 
-        let mut commands = words::commands(text.as_bytes());
+        let mut commands = all.iter().copied();
         let mut line_number = 1;
-        for command in commands.by_ref() {
-            let ending = self.run_command(command, output)?;
+        while let Some(command) = commands.next() {
+            let next = is_command(&command).then(|| commands.clone().find(is_command)).flatten();
+            let ending = self.run_command(command, next, output)?;
             if ending == Ending::Exit {
                 return Ok(ControlFlow::Break(()));
             }
@@ -160,15 +164,16 @@ impl<'a> Repl<'a> {
         Ok(ControlFlow::Continue(()))
     }
 
-    /// Executes `command` and prints its answer.
+    /// Executes `command` and prints its answer. `next` is what was pasted behind it.
     fn run_command<Out: Write + Send, Notes: Write + Send>(
         &mut self,
         command: &[u8],
+        next: Option<&[u8]>,
         output: &mut Output<Out, Notes>,
     ) -> io::Result<Ending> {
         let parsed = match extra::run(command) {
             Some(result) => result.map(|()| None),
-            None => parse(command),
+            None => parse(command, next),
         };
         let invocation = match parsed {
             Ok(Some(invocation)) => invocation,
@@ -196,6 +201,13 @@ impl<'a> Repl<'a> {
         let started = Instant::now();
         let outcome = match self.input.above.clone() {
             Some(above) if invocation.mode() == Mode::Stream => self.start_watch(invocation, typed, &above),
+            above if invocation.mode() == Mode::TakesTerminal => {
+                let _held = above.as_ref().map(Above::hold);
+                let outcome = self.runtime.block_on(invocation.run(&self.session, output));
+                // Editors have their own uses for Ctrl-C.
+                self.input.interrupts.forget();
+                outcome?
+            }
             Some(_) | None => self.run_until_interrupted(&invocation, output)?,
         };
 
@@ -283,19 +295,27 @@ impl<'a> Repl<'a> {
 }
 
 /// Parses a command as a script does, with the allowances for a person at a terminal.
-fn parse(command: &[u8]) -> Result<Option<Invocation>, CommandError> {
+fn parse(command: &[u8], next: Option<&[u8]>) -> Result<Option<Invocation>, CommandError> {
     // This is how users of psql leave.
     let command = if command.trim_ascii() == br"\q" { b"exit" } else { command };
-    let Some(invocation) = script::parse_any_line(command)? else { return Ok(None) };
+    let Some(mut invocation) = script::parse(command)? else { return Ok(None) };
 
-    let invocation = script::check_fits_session(raw::adapt(invocation))?;
-    match QuotingMistake::find(&String::from_utf8_lossy(command)) {
-        // A note would come too late for the value that is overwritten.
-        Some(mistake) if mistake.loses_text() && invocation.spec.writes => {
-            Err(invocation.spec.blame(CommandError::usage(format!("nothing was written: {mistake}"))))
-        }
-        mistake => Ok(Some(Invocation { note: mistake.as_ref().map(QuotingMistake::to_string), ..invocation })),
+    let is_quoted = matches!(command.trim_ascii_end(), [.., b'\'' | b'"']);
+    if invocation.downcast::<Set>().is_some() && !is_quoted && next.is_some_and(is_of_document) {
+        return Err(script::not_written(invocation.spec, QuotingMistake::Beginning));
     }
+
+    // A prompt follows the value, so it needs a line end, and must not control the terminal.
+    if let Some(get) = invocation.downcast::<Get>().filter(|get| get.shape == Shape::Raw) {
+        invocation.command = Box::new(Get { shape: Shape::Value, ..get.clone() });
+    }
+    script::check_fits_session(invocation).map(Some)
+}
+
+/// Whether a pasted line begins as in YAML, JSON or a file of settings, and not even like a mistyped command.
+fn is_of_document(line: &[u8]) -> bool {
+    let first_word = line.trim_ascii_start().split(u8::is_ascii_whitespace).next().unwrap_or_default();
+    first_word == b"-" || first_word.iter().any(|byte| br#":="<[]{}"#.contains(byte))
 }
 
 /// Returns enough of `command` to recognize it.

@@ -1,10 +1,13 @@
 //! Scripts in, answers out, with a stand-in for the cluster.
 
 use std::collections::BTreeMap;
-use std::io::{self, BufReader, Write};
+use std::io::{self, Write};
 
-use super::script::{MAX_LINE_BYTES, run};
-use crate::commands::keys::kv::{Get, Got, Set, Value, ValueSource, Written};
+use super::script::reader::MAX_COMMAND_BYTES;
+use super::script::reader::tests::Pieces;
+use super::script::run;
+use crate::commands::keys::get::{Get, Got, Value};
+use crate::commands::keys::kv::{Set, ValueSource, Written};
 use crate::error::{CommandError, Exit, FailureKind};
 use crate::output::{Form, Outcome, Output, Terminal};
 use crate::spec::Invocation;
@@ -20,7 +23,7 @@ impl Pretend {
             return Ok(Box::new(Written { op: "set", set: true, needs_key: false, revision: 1 }));
         }
 
-        let Get { key, raw, .. } = invocation.downcast().expect("the scripts here have no other command");
+        let Get { key, .. } = invocation.downcast().expect("the scripts here have no other command");
         if key == b"broken" {
             return Err(CommandError::new(FailureKind::Timeout, ".."));
         }
@@ -30,7 +33,7 @@ impl Pretend {
             mod_revision: 1,
             version: 1,
         });
-        Ok(Box::new(Got { key: key.clone(), found, expiry: None, revision: 1, raw: *raw }))
+        Ok(Box::new(Got { key: key.clone(), found, revision: 1, ..Got::default() }))
     }
 }
 
@@ -38,8 +41,7 @@ fn answers(script: &[u8], keep_going: bool) -> (Vec<String>, Exit) {
     let mut out = Vec::new();
     let mut output = Output::new(Form::Json, Terminal::default(), &mut out, io::sink());
     let mut pretend = Pretend::default();
-    // A small buffer, so that lines come in pieces.
-    let input = BufReader::with_capacity(7, script);
+    let input = Pieces::of(&[script]);
     let exit = run(input, keep_going, &mut output, |command, _| Ok(pretend.execute(&command))).unwrap();
     (String::from_utf8(out).unwrap().lines().map(str::to_owned).collect(), exit)
 }
@@ -111,6 +113,32 @@ fn stops_at_the_first_failure_unless_keep_going() {
 }
 
 #[test]
+fn a_quoted_value_may_have_several_lines_and_none_of_them_runs() {
+    for end in ["\n", "\r\n"] {
+        let script = ["set a 'To clear it:", "", "# not a comment", "get broken'", "get \\", " a"].join(end);
+        let stored = got(r"To clear it:\n\n# not a comment\nget broken");
+        assert_eq!(answers(script.as_bytes(), false), (vec![SET.to_owned(), stored], Exit::DONE));
+    }
+
+    let too_long = format!("set a '{}", "x".repeat(MAX_COMMAND_BYTES));
+    for invalid in ["set a b 'c", r"set a $'\q", "frob 'a", &too_long] {
+        let (lines, _) = answers(format!("{invalid}\nset a 1\n'\nget a").as_bytes(), true);
+        assert!(lines.len() == 2 && lines[1].contains(r#""found":false"#), "{lines:?}");
+    }
+}
+
+#[test]
+fn a_write_that_quoting_would_mangle_is_refused() {
+    for command in
+        [r#"set a {"b":1}"#, r"set a C:\temp", "set a {", "set a O'Brien\nset b D'Arcy", r#"txn 'then set a ["b"]'"#]
+    {
+        let (lines, exit) = answers(format!("{command}\nget a").as_bytes(), true);
+        assert!(lines[0].contains("nothing was written") && lines[1].contains(r#""found":false"#), "{lines:?}");
+        assert_eq!(exit, Exit::USAGE);
+    }
+}
+
+#[test]
 fn a_negative_answer_is_not_a_failure() {
     let (lines, exit) = answers(b"get absent\nset a 1\n", false);
     assert_eq!((lines.len(), exit), (2, Exit::DONE));
@@ -118,7 +146,7 @@ fn a_negative_answer_is_not_a_failure() {
 
 #[test]
 fn commands_that_need_standard_input_or_output_are_rejected() {
-    for line in ["set k -", "get k --raw", "backup -"] {
+    for line in ["set k -", "get k --raw", "backup -", "export", "edit k"] {
         let (lines, exit) = answers(line.as_bytes(), false);
         assert!(lines[0].contains(r#""error":"usage""#), "{lines:?}");
         assert_eq!(exit, Exit::USAGE);
@@ -144,9 +172,9 @@ fn invalid_utf_8_is_valid_data() {
 fn lines_up_to_the_limit_are_accepted() {
     let line_of = |bytes: usize| [b"set a ".as_slice(), &vec![b'x'; bytes - 6]].concat();
     for end in ["\n", "\r\n", ""] {
-        let fits = [&line_of(MAX_LINE_BYTES), end.as_bytes()].concat();
+        let fits = [&line_of(MAX_COMMAND_BYTES), end.as_bytes()].concat();
         assert_eq!(answers(&fits, false), (vec![SET.to_owned()], Exit::DONE), "{end:?}");
-        let too_long = [&line_of(MAX_LINE_BYTES + 1), end.as_bytes(), b"\nget absent"].concat();
+        let too_long = [&line_of(MAX_COMMAND_BYTES + 1), end.as_bytes(), b"\nget absent"].concat();
         let (lines, exit) = answers(&too_long, true);
         assert!(lines[0].starts_with(r#"{"ok":false,"op":"set","error":"too_large""#), "{lines:?}");
         // The rest of the line is skipped, the next line is read.
@@ -168,7 +196,8 @@ fn a_closed_output_ends_the_script() {
     let mut output = Output::new(Form::Json, Terminal::default(), Gone, io::sink());
     let mut pretend = Pretend::default();
     let error =
-        run(&b"set a 1\nset b 2\n"[..], true, &mut output, |command, _| Ok(pretend.execute(&command))).unwrap_err();
+        run(Pieces::of(&[b"set a 1\nset b 2\n"]), true, &mut output, |command, _| Ok(pretend.execute(&command)))
+            .unwrap_err();
     assert!(error.to_string().contains("the rest of the script was not run"), "{error}");
     assert_eq!(pretend.0.len(), 1);
 }

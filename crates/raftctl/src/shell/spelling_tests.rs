@@ -12,6 +12,7 @@ use crate::commands::help::Help;
 use crate::commands::keys::kv::{Increment, Set, ValueSource};
 use crate::commands::keys::range::Scan;
 use crate::commands::keys::txn::Transact;
+use crate::commands::movers::file::input::Source;
 
 #[track_caller]
 fn parses(line: &str, wanted: &impl Debug) {
@@ -53,7 +54,7 @@ fn a_command_explains_itself() {
 
 #[test]
 fn a_dash_is_standard_input_unless_behind_two_dashes() {
-    parses("set k -", &set(ValueSource::StandardInput));
+    parses("set k -", &set(ValueSource::Read(Source::StandardInput)));
     parses("set k -- -", &given("-"));
 }
 

@@ -2,8 +2,9 @@
 
 use expectrl::{ControlCode, Expect, Regex};
 use raftd_tests::Cluster;
+use raftd_tests::patience::eventually;
 
-use super::{PROMPT, answers, command, enter, repl, repl_with, sees, start};
+use super::{BELL, PROMPT, answers, command, completes, enter, repl, repl_with, sees, start};
 
 /// The line editor ends bracketed paste when it releases the terminal to a command.
 const RUNNING: &str = "\x1b[?2004l";
@@ -35,10 +36,42 @@ fn the_editing_keys_do_what_they_do_in_a_shell() {
 #[test]
 fn tab_does_not_take_the_first_keys_for_all() {
     let cluster = Cluster::start(1);
-    let script: String = (0..200).map(|number| format!("set ka/{number} 1\n")).collect();
+    let script: String = (0..200).map(|number| format!("set ka{number} 1\n")).collect();
     assert_eq!(cluster.ctl().run_with_input(&[], (script + "set kb last\n").as_bytes()).code, 0);
 
     answers(&mut repl(&cluster), "get k\tb", "last");
+}
+
+#[test]
+fn tab_walks_a_tree_of_keys_part_by_part_and_knows_files_and_nodes() {
+    let cluster = Cluster::start(1);
+    for stage in ["dev", "prod", "user test"] {
+        let sets: String = (0..1_500).map(|number| format!("set 'app/{stage}/{number}' 1;")).collect();
+        cluster.ctl().run(&["txn", &format!("then {sets}")]).done();
+    }
+    std::fs::write(cluster.folder().join("my notes.json"), "{}").unwrap();
+
+    let mut terminal = repl(&cluster);
+    for (typed, completed) in [
+        ("get a", "app/"),
+        ("get app/u", "'app/user test/'"),
+        ("get 'app/user test/'1499", "'app/user test/1499' "),
+        ("set k --file my", "'my notes.json' "),
+        ("leader transfer n", "n1 "),
+    ] {
+        completes(&mut terminal, typed, completed);
+        terminal.send(ControlCode::EndOfText).unwrap();
+        sees(&mut terminal, PROMPT);
+    }
+
+    terminal.send("get app/").unwrap();
+    eventually(|| {
+        // The first Tab rings, and so does the second one if the keys came too late.
+        terminal.send("\t\t").unwrap();
+        sees(&mut terminal, BELL);
+        let shown = terminal.expect(Regex(r"\x07|\ndev/ +prod/ +user test/ *\r")).unwrap();
+        shown.get(0) != Some(BELL.as_bytes())
+    });
 }
 
 #[test]

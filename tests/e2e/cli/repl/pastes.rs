@@ -31,6 +31,9 @@ fn a_value_that_quoting_would_mangle_is_not_written() {
         ("set u 'O''Brien'", r#"write "O'Brien""#),
         (r#"set j {"a":1}"#, "put JSON in single quotes"),
         (r"set p C:\Users\me", r"write 'C:\temp'"),
+        (r#"txn 'then set j {"a":1}'"#, r#""{\"a\":1}""#),
+        ("set j {\r  \"a\": 1\r}", "the first line of a document"),
+        ("set y server:\r  port: 80", "the first line of a document"),
     ] {
         enter(&mut terminal, &pasted(text));
         sees(&mut terminal, "nothing was written");

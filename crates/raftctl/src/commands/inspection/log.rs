@@ -10,27 +10,29 @@ use super::feed;
 use crate::error::{CommandError, FailureKind};
 use crate::output::escape::harmless;
 use crate::output::json::{Json, joined, json};
-use crate::output::text::Text;
+use crate::output::text::{Text, terminal_width};
 use crate::output::{Report, Sink};
 use crate::session::Session;
 use crate::spec::{Command, FlagSpec, Spec};
 
-/// A node names the commands of so many entries.
-const MAX_ENTRIES: u64 = 12;
+const DEFAULT_ENTRIES: u64 = 12;
 
 pub(crate) const COMMANDS: &[Spec] = &[Spec {
     name: "log",
     usage: "[--limit N]",
     summary: "show the end of each node's Raft log; works without a quorum",
-    flags: &[FlagSpec::valued("--limit", "N", "the last N entries of each node, 1 to 12 (default 12)")],
+    flags: &[FlagSpec::valued("--limit", "N", "the last N entries of each node, 1 to 1,000 (default 12)")],
     notes: "A ? marks an entry that its node does not know to be committed. An entry is a\n\
             request, also if it changed nothing. It is shown by its kind, key and new value,\n\
             without conditions or flags; a command such as `touch` may be sent as a `txn`.\n\
             Two dots stand for what is cut off, or is no longer in the node's memory.\n\
-            With users it needs the role root.\n\
+            With users it needs the role root. A node learns its users from its log, so after a\n\
+            restart it may show nothing until it has had a leader.\n\
             `raftd log` prints the whole log of a stopped node, and `history` the changes of keys.",
-    examples: &["log", "log --limit 3"],
-    parse: |arguments| Ok(Box::new(ShowLogs { limit: arguments.number("--limit", MAX_ENTRIES, 1, MAX_ENTRIES)? })),
+    examples: &["log", "log --limit 100"],
+    parse: |arguments| {
+        Ok(Box::new(ShowLogs { limit: arguments.number("--limit", DEFAULT_ENTRIES, 1, Request::MAX_ENTRIES)? }))
+    },
     ..Spec::DEFAULT
 }];
 
@@ -43,11 +45,14 @@ impl Command for ShowLogs {
     type Report = Logs;
 
     async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Logs, CommandError> {
+        let mut request = Request::new(None, Detail::Values);
+        request.entries = Some(self.limit);
+
         let mut requests = JoinSet::new();
         for node in session.client().status_for_dialing().await?.nodes {
             let client = session.client().clone();
             let address = node.status.and(node.address);
-            requests.spawn(async move { NodeLog { id: node.id, state: read_state(&client, address).await } });
+            requests.spawn(async move { NodeLog { id: node.id, state: read_state(&client, address, request).await } });
         }
 
         let mut nodes = requests.join_all().await;
@@ -65,10 +70,10 @@ impl Command for ShowLogs {
 }
 
 /// `address` is `None` if the node has not responded to a status request.
-async fn read_state(client: &Client, address: Option<String>) -> Result<State, CommandError> {
+async fn read_state(client: &Client, address: Option<String>, request: Request) -> Result<State, CommandError> {
     let address = address.ok_or_else(|| CommandError::new(FailureKind::Unavailable, "it is unreachable"))?;
 
-    for event in feed::read(client, &address, Request::new(None, Detail::Values)).await? {
+    for event in feed::read(client, &address, request).await? {
         if let Kind::Header(header) = &event.kind
             && header.detail != Detail::Values
         {
@@ -117,16 +122,15 @@ impl<'s> Entry<'s> {
     }
 }
 
-/// The indexes of the last `limit` entries, of which a snapshot may have replaced some.
+/// The indexes of the last `limit` entries, and of those in a snapshot only the last one.
 fn last_indexes(state: &State, limit: u64) -> std::ops::RangeInclusive<u64> {
     let last = state.last_index();
-    last.saturating_sub(limit) + 1..=last
+    (last.saturating_sub(limit) + 1).max(state.base.index)..=last
 }
 
 impl Report for Logs {
     fn text(&self, is_terminal: bool) -> Text {
-        let terminal = rustix::termios::tcgetwinsize(std::io::stdout()).ok().filter(|_| is_terminal);
-        let width = terminal.map(|size| usize::from(size.ws_col)).filter(|width| *width > 0);
+        let width = terminal_width().filter(|_| is_terminal);
 
         let mut notes = Vec::new();
         for NodeLog { id, state } in &self.nodes {

@@ -1,27 +1,23 @@
-//! The commands on a single key: `get`, `set`, `touch`, `cas` and `incr`.
+//! The commands that write a single key: `set`, `touch`, `cas` and `incr`.
 
-use std::io::Read as _;
+use std::fs::File;
+use std::io::{self, Read};
 
 use bytes::Bytes;
-use kv_client::{
-    Compare, Expiry, Item, Keys, LeaseChoice, Op, Put, PutLease, Refusal, Revision, SetOptions, Test, Txn,
-};
+use kv_client::{Compare, Keys, LeaseChoice, Op, Put, PutLease, Refusal, SetOptions, Test, Txn};
 use kv_store::MAX_VALUE_BYTES;
 use kv_store::ops::MAX_PUT_BYTES;
 
 use crate::arguments::{Arguments, lease_id, number, time_to_live};
+use crate::commands::movers::file::input::{Source, off_thread};
 use crate::error::{CommandError, FailureKind};
-use crate::hints;
-use crate::output::escape::is_plain_text;
-use crate::output::expiry::{expiry_fields, expiry_text};
-use crate::output::json::{Json, bytes_field, joined, json};
-use crate::output::text::{Text, tabbed};
+use crate::output::json::{Json, joined, json};
+use crate::output::text::Text;
 use crate::output::{Report, Sink};
-use crate::redis_data;
 use crate::server_texts::{Meaning, says};
 use crate::session::Session;
 use crate::spec::{Command, FlagSpec, Mode, Parsed, Spec};
-use crate::words::{printable, quote};
+use crate::words::printable;
 
 pub(crate) const REVISION: FlagSpec = FlagSpec::valued("--rev", "R", "read at revision R; --read is ignored");
 const TTL: FlagSpec = FlagSpec::valued("--ttl", "TIME", "expire the key after TIME (500ms, 10s, 1h)");
@@ -33,12 +29,13 @@ pub(crate) const COMMANDS: &[Spec] = &[
         aliases: &["put"],
         usage: "KEY VALUE [--if-absent] [--ttl TIME] [--lease ID] [--keep-lease]",
         summary: "set the value of a key",
-        words: (2, 2),
+        words: (1, 2),
         flags: &[
             FlagSpec::switch("--if-absent", "only if the key does not exist; exit code 1 if it does"),
             TTL,
             LEASE,
             FlagSpec::switch("--keep-lease", "keep the key's lease or TTL; exit code 1 if the key does not exist"),
+            FlagSpec::valued("--file", "FILE", "instead of VALUE: the bytes of this file"),
         ],
         unlisted_flags: &[("--large", FlagSpec::switch("--large", ""))],
         notes: "Without --ttl, --lease or --keep-lease, the key does not expire, even if it did before.\n\
@@ -46,6 +43,7 @@ pub(crate) const COMMANDS: &[Spec] = &[
         examples: &[
             "set config/color green",
             "set greeting 'hello world'",
+            "set config/dev --file dev.json",
             "set job/7 taken --ttl 10s",
             "set lock me --if-absent",
             "set k -- -",
@@ -53,17 +51,8 @@ pub(crate) const COMMANDS: &[Spec] = &[
         writes: true,
         parse: Set::parse,
     },
-    Spec {
-        name: "get",
-        usage: "KEY [--rev R] [--raw]",
-        summary: "print a key's value",
-        words: (1, 1),
-        flags: &[FlagSpec::switch("--raw", "print the raw value, without a newline"), REVISION],
-        notes: "Exit code 1 if the key does not exist, or did not exist at revision R.",
-        examples: &["get config/color", "get config/color --rev 12", "get image --raw"],
-        parse: Get::parse,
-        ..Spec::DEFAULT
-    },
+    super::get::GET,
+    super::edit::EDIT,
     Spec {
         name: "touch",
         usage: "KEY [--ttl TIME] [--lease ID] [--no-lease]",
@@ -101,123 +90,6 @@ pub(crate) const COMMANDS: &[Spec] = &[
     },
 ];
 
-// --- get -------------------------------------------------------------------------------------------------------------
-
-pub(crate) const RAW_RUNS_ALONE: &str =
-    "--raw prints no newline before the next result; run `raftctl get KEY --raw` on its own";
-
-#[derive(Clone, Debug)]
-pub(crate) struct Get {
-    pub(crate) key: Vec<u8>,
-    pub(crate) revision: Option<u64>,
-    pub(crate) raw: bool,
-}
-
-impl Get {
-    fn parse(arguments: &Arguments) -> Parsed {
-        Ok(Box::new(Self { key: arguments.key()?, revision: arguments.revision()?, raw: arguments.has("--raw") }))
-    }
-}
-
-impl Command for Get {
-    type Report = Got;
-
-    async fn run(&self, session: &Session, sink: &mut dyn Sink) -> Result<Got, CommandError> {
-        let (client, key) = (session.client(), self.key.clone());
-        let (got, details) = match self.revision {
-            // The history has no expiries.
-            Some(revision) => (client.get_at(key.clone(), Revision(revision)).await?, None),
-            None => client.get_with_expiry(key.clone(), session.reads()).await.map(|got| (got.found, got.details))?,
-        };
-        let expiry = details.and_then(|details| *details.expiries.first()?);
-
-        if got.item.is_none() {
-            hints::note_pattern(sink, "scan", &key);
-            redis_data::note_empty(session, sink, "get").await;
-        }
-
-        Ok(Got { key, found: got.item.map(Value::of), expiry, revision: got.revision.0, raw: self.raw })
-    }
-
-    fn mode(&self) -> Mode {
-        if self.raw { Mode::Alone(RAW_RUNS_ALONE) } else { Mode::Ordinary }
-    }
-}
-
-/// A value and its metadata.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Value {
-    /// The bytes.
-    pub value: Vec<u8>,
-    /// The revision that created the key.
-    pub create_revision: u64,
-    /// The revision that last changed it.
-    pub mod_revision: u64,
-    /// The number of writes since it was created, that one included.
-    pub version: u64,
-}
-
-impl Value {
-    pub(super) fn of(Item { value, create_revision, mod_revision, version, .. }: Item) -> Self {
-        Self { value: value.into(), create_revision: create_revision.0, mod_revision: mod_revision.0, version }
-    }
-}
-
-pub(crate) struct Got {
-    pub(crate) key: Vec<u8>,
-    pub(crate) found: Option<Value>,
-    pub(crate) expiry: Option<Expiry>,
-    pub(crate) revision: u64,
-    pub(crate) raw: bool,
-}
-
-impl Report for Got {
-    fn text(&self, is_terminal: bool) -> Text {
-        match (&self.found, self.raw) {
-            (Some(found), true) => Text::out(found.value.clone()),
-            (None, true) => Text::default(),
-            (Some(found), false) => {
-                let out = tabbed([&*found.value], is_terminal);
-                let is_escaped = out.strip_suffix(b"\n") != Some(&found.value);
-
-                // A pipe gets only the value.
-                let mut notes = Vec::from_iter(self.expiry.filter(|_| is_terminal).map(expiry_text));
-                if is_escaped && is_plain_text(&found.value) {
-                    notes.push("shown with escapes; --raw shows it as stored".to_owned());
-                }
-                Text { out, note: notes.join("\n") }
-            }
-            (None, false) => Text::note(format!("not found: {}", quote(&self.key))),
-        }
-    }
-
-    fn json(&self) -> Json {
-        joined([
-            json!({"ok": true, "op": "get"}),
-            found_fields(&self.key, self.found.as_ref()),
-            json!({"revision": self.revision}),
-            expiry_fields(self.expiry),
-        ])
-    }
-
-    fn is_negative(&self) -> bool {
-        self.found.is_none()
-    }
-
-    fn is_always_text(&self) -> bool {
-        self.raw
-    }
-}
-
-pub(super) fn found_fields(key: &[u8], found: Option<&Value>) -> Json {
-    let value = found.map_or(Json::Null, |found| {
-        let Value { value, create_revision, mod_revision, version } = found;
-        let revisions = json!({"create_revision": create_revision, "mod_revision": mod_revision, "version": version});
-        joined([bytes_field("value", value), revisions])
-    });
-    joined([json!({"found": found.is_some()}), bytes_field("key", key), value])
-}
-
 // --- set and touch ---------------------------------------------------------------------------------------------------
 
 pub(crate) const STANDARD_INPUT_RUNS_ALONE: &str = "`set KEY -` reads standard input, which carries the commands here; \
@@ -228,8 +100,8 @@ pub(crate) const STANDARD_INPUT_RUNS_ALONE: &str = "`set KEY -` reads standard i
 pub(crate) enum ValueSource {
     /// The command line.
     Given(Vec<u8>),
-    /// Standard input, to its end: `set KEY -`.
-    StandardInput,
+    /// A file, or standard input to its end.
+    Read(Source),
 }
 
 #[derive(Clone, Debug)]
@@ -245,9 +117,12 @@ impl Set {
     fn parse(arguments: &Arguments) -> Parsed {
         arguments.at_most_one_of(&["--if-absent", "--keep-lease"])?;
 
-        let value = match arguments.is_dash(1) {
-            true => ValueSource::StandardInput,
-            false => ValueSource::Given(arguments.required(1).to_vec()),
+        let value = match (arguments.word(1), arguments.value("--file")) {
+            (Some(_), Some(_)) => return Err("pass either VALUE or --file, not both".to_owned()),
+            (None, None) => return Err("missing argument; expected set KEY VALUE, or set KEY --file FILE".to_owned()),
+            (Some(value), None) if !arguments.is_dash(1) => ValueSource::Given(value.to_vec()),
+            (Some(_), None) | (None, Some(b"-")) => ValueSource::Read(Source::StandardInput),
+            (None, Some(name)) => ValueSource::Read(Source::file(name)?),
         };
 
         Ok(Box::new(Self {
@@ -268,7 +143,7 @@ impl Command for Set {
         let key = Bytes::from(self.key.clone());
         let value = match &self.value {
             ValueSource::Given(value) => Bytes::from(value.clone()),
-            ValueSource::StandardInput => read_standard_input()?,
+            ValueSource::Read(source) => read_value(source.clone()).await?,
         };
 
         if keeps_lease {
@@ -284,8 +159,8 @@ impl Command for Set {
 
     fn mode(&self) -> Mode {
         match self.value {
-            ValueSource::Given(_) => Mode::Ordinary,
-            ValueSource::StandardInput => Mode::Alone(STANDARD_INPUT_RUNS_ALONE),
+            ValueSource::Given(_) | ValueSource::Read(Source::File(_)) => Mode::Ordinary,
+            ValueSource::Read(Source::StandardInput) => Mode::Alone(STANDARD_INPUT_RUNS_ALONE),
         }
     }
 }
@@ -326,17 +201,23 @@ fn new_lease(arguments: &Arguments) -> Result<Option<LeaseChoice>, String> {
     })
 }
 
-fn read_standard_input() -> Result<Bytes, CommandError> {
-    let mut value = Vec::new();
-    let read = std::io::stdin().lock().take(MAX_PUT_BYTES as u64 + 1).read_to_end(&mut value);
-    read.map_err(|error| CommandError::usage(format!("cannot read standard input: {error}")))?;
+/// Reads a value, byte for byte. A named pipe may block, and Ctrl-C must still work then.
+pub(super) async fn read_value(source: Source) -> Result<Bytes, CommandError> {
+    off_thread(move || {
+        let mut value = Vec::new();
+        let mut read = |input: &mut dyn Read| input.take(MAX_PUT_BYTES as u64 + 1).read_to_end(&mut value);
+        let size_bytes = match &source {
+            Source::File(path) => File::open(path).and_then(|mut file| read(&mut file)),
+            Source::StandardInput => read(&mut io::stdin()),
+        };
 
-    if value.len() > MAX_PUT_BYTES {
-        let message = format!("standard input is longer than the limit of {MAX_PUT_BYTES} bytes");
-        return Err(CommandError::new(FailureKind::TooLarge, message));
-    }
-
-    Ok(value.into())
+        if size_bytes.map_err(|error| source.error(error))? > MAX_PUT_BYTES {
+            let error = source.error(format!("it is longer than the limit of {MAX_PUT_BYTES} bytes"));
+            return Err(CommandError { kind: FailureKind::TooLarge, ..error });
+        }
+        Ok(value.into())
+    })
+    .await
 }
 
 /// Writes a key that keeps its value or its lease. The store would refuse that for an absent key; the condition makes it a

@@ -11,7 +11,7 @@ use crate::error::CommandError;
 use crate::hints;
 use crate::output::expiry::{expiry_fields, expiry_text};
 use crate::output::json::{Json, bytes_field, joined, json, optional_bytes};
-use crate::output::text::{Text, tabbed};
+use crate::output::text::{Text, listed};
 use crate::output::{Form, Report, Sink};
 use crate::redis_data;
 use crate::session::Session;
@@ -48,6 +48,7 @@ pub(crate) const COMMANDS: &[Spec] = &[
         ],
         unlisted_flags: SHORT_BOUNDS,
         notes: "`scan P` is short for `scan --prefix P`, and --from for --from-key.\n\
+                On a terminal, long values are cut; `get` shows one whole.\n\
                 All keys are from one revision. If a limit leaves keys out, `next` is the first of\n\
                 them. To go on from there in the same state, pass the answer's `revision` as --rev.",
         examples: &["scan", "scan config/", "scan --keys --limit 10", "scan user/ --from-key user/500 --rev 12"],
@@ -84,6 +85,11 @@ pub(crate) const COMMANDS: &[Spec] = &[
 ];
 
 // --- selecting keys --------------------------------------------------------------------------------------------------
+
+/// Whether it ends a part of a key, as in `config/dev` or `user:7`.
+pub(crate) const fn is_separator(byte: &u8) -> bool {
+    matches!(byte, b'/' | b':')
+}
 
 /// The keys that `KEY`, `--prefix P` or `--from-key KEY [--to-key END]` selects, exactly as written. Returns `None` unless
 /// just one of the three is given.
@@ -307,8 +313,12 @@ impl Entry {
     }
 
     pub(super) fn line(&self, expiry: Option<Expiry>, is_terminal: bool) -> Vec<u8> {
-        let expiry = expiry.filter(|_| is_terminal).map(|expiry| format!("({})", expiry_text(expiry)).into_bytes());
-        tabbed([Some(&*self.key), self.value.as_deref(), expiry.as_deref()].into_iter().flatten(), is_terminal)
+        let mut line = listed("", &self.key, self.value.as_deref(), is_terminal);
+        if let Some(expiry) = expiry.filter(|_| is_terminal) {
+            line.pop();
+            line.extend(format!("\t({})\n", expiry_text(expiry)).bytes());
+        }
+        line
     }
 
     pub(crate) fn json(&self, expiry: Option<Expiry>) -> Json {

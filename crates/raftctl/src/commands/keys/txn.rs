@@ -7,11 +7,12 @@ use kv_client::{
 };
 use kv_store::protocol::ANY_SIZE_LEVEL;
 
-use super::kv::{Value, found_fields, increment_fields, is_large, is_unsupported, write_error};
+use super::get::{Value, found_fields, shown};
+use super::kv::{increment_fields, is_large, is_unsupported, write_error};
 use super::range::{Entry, page_fields};
 use crate::error::{CommandError, Exit, FailureKind};
 use crate::output::json::{Json, bytes_field, joined, json, optional};
-use crate::output::text::{Text, tabbed};
+use crate::output::text::Text;
 use crate::output::{Report, Sink};
 use crate::server_texts::{Meaning, says};
 use crate::session::Session;
@@ -39,6 +40,7 @@ pub(crate) const COMMANDS: &[Spec] = &[Spec {
             meet the condition. If there is none, the condition is tested on an absent key,\n\
             which has version 0, the lease `none`, and a value that equals no other.\n\
             An operation sees the effects of earlier ones; a condition, even a nested one, does not.\n\
+            Words are quoted as at the prompt. Within single quotes, write JSON as \"{\\\"a\\\":1}\".\n\
             `if` and `else` are optional. There may be 65,536 conditions and operations in all.\n\
             Exit code 1 if the outermost conditions do not hold.",
     examples: &[
@@ -250,7 +252,7 @@ impl Step {
     fn text(&self, is_terminal: bool) -> Vec<u8> {
         let line = |text: String| (text + "\n").into_bytes();
         match self {
-            Self::Get { found: Some(found), .. } => tabbed([&*found.value], is_terminal),
+            Self::Get { found: Some(found), .. } => shown(&found.value, is_terminal).out,
             Self::Get { key, found: None } => line(format!("not found: {}", quote(key))),
             Self::Unread { key } => line(format!("not read, the transaction reads too much: {}", quote(key))),
             Self::Set | Self::Touched => line("set".to_owned()),

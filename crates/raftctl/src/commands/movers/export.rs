@@ -1,7 +1,8 @@
-//! `export`: writes the keys of one revision, or of a backup, to standard output. `export redis` shares its row, and is in `redis/`.
+//! `export`: writes the keys of one revision, or of a backup, to standard output or a file. `export redis` shares its row, and is in `redis/`.
 
 use std::collections::BTreeMap;
 use std::io;
+use std::path::PathBuf;
 
 use bytes::Bytes;
 use kv_client::{Get, KeyValue, Keys, LeaseId, Revision};
@@ -21,21 +22,23 @@ use crate::output::escape::harmless_json;
 use crate::output::json::{Json, joined, json};
 use crate::output::text::{Text, counted};
 use crate::output::{Report, Sink, units};
+use crate::part_file::PartFile;
 use crate::redis_data::{self, BackupCheck, Omitted};
 use crate::session::Session;
 use crate::spec::{Command, FlagSpec, Mode, Parsed, Spec};
 
-const RUNS_ALONE: &str =
-    "`export` writes to standard output, which carries the results here; run `raftctl export` on its own";
+const RUNS_ALONE: &str = "`export` writes to standard output, which carries the results here; pass --file FILE, or run `raftctl export` on its own";
+const READS_ALONE: &str = "`--from-backup -` reads standard input, which carries the commands here; name a file";
 
 pub(crate) const COMMANDS: &[Spec] = &[Spec {
     name: "export",
-    usage: "[--prefix P] [--rev R] [--from-backup FILE] | redis TARGET [--replace]",
-    summary: "write keys to standard output as JSON lines, for `import file`; or copy the Redis keys to a Redis",
+    usage: "[--prefix P] [--rev R] [--file FILE] [--from-backup FILE] | redis TARGET [--replace]",
+    summary: "write keys as JSON lines, for `import file`; or copy the Redis keys to a Redis",
     words: (0, 2),
     flags: &[
         PREFIX,
         REVISION,
+        FlagSpec::valued("--file", "FILE", "write this new file instead of standard output"),
         FlagSpec::valued("--from-backup", "FILE", "read this backup instead of the cluster; - for standard input"),
         FlagSpec::switch("--replace", "first empty those databases of TARGET that are copied into"),
         redis::INTO_DATABASE,
@@ -47,14 +50,14 @@ pub(crate) const COMMANDS: &[Spec] = &[Spec {
     notes: "All keys are from one revision. A line is {\"key\":\"a\",\"value\":\"1\"}. Bytes that are not\n\
             UTF-8 are in base64, under key_b64 or value_b64. A key that expires has ttl_ms, the time\n\
             that it has left; that is 0 if its expiry has ended since the revision.\n\
-            The result goes to standard error. The export is complete only if the exit code is 0.\n\
-            If it fails or is killed, `import file` refuses what it has written.\n\n\
+            Without --file, the result goes to standard error, and the export is complete only if the exit\n\
+            code is 0. If it fails or is killed, `import file` refuses what it has written.\n\n\
             Redis keys are not among those lines. `export redis` copies them to TARGET, which is\n\
             redis://[[USER:]PASSWORD@]HOST[:PORT][/DB], or rediss:// for TLS, of Redis 7.0 or later or\n\
             of Valkey. Stop the writers first. All databases that have keys are copied, or only the one named;\n\
             then both sides are compared. These databases must be empty there, unless --replace empties them.",
     examples: &[
-        "export --prefix config/",
+        "export --prefix config/ --file config.jsonl",
         "export --from-backup monday.raftd --prefix config/",
         "export redis redis://127.0.0.1:6379",
     ],
@@ -67,14 +70,23 @@ struct Export {
     prefix: Bytes,
     revision: Option<u64>,
     backup: Option<Source>,
+    file: Option<PathBuf>,
 }
 
 impl Export {
     fn parse(arguments: &Arguments) -> Parsed {
         match arguments.positional()[..] {
             [] => {}
+            [b"redis", _] if arguments.has("--file") => {
+                return Err("--file does not apply to `export redis`".to_owned());
+            }
             [b"redis", _] => return Ok(Box::new(redis::Plan::parse(Direction::Export, arguments)?)),
-            _ => return Err("expected `export` with only flags, or `export redis redis://HOST:PORT`".to_owned()),
+            _ => {
+                return Err(
+                    "expected `export` with only flags, such as --file FILE, or `export redis redis://HOST:PORT`"
+                        .to_owned(),
+                );
+            }
         }
         if let Some(flag) = redis::FLAGS.into_iter().chain(["--replace"]).find(|flag| arguments.has(flag)) {
             return Err(format!("{flag} applies only to `export redis`"));
@@ -86,10 +98,11 @@ impl Export {
                 .value("--from-backup")
                 .map(|name| if name == b"-" { Ok(Source::StandardInput) } else { Source::file(name) })
                 .transpose()?,
+            file: arguments.path("--file")?.filter(|file| file.as_os_str() != "-"),
         }))
     }
 
-    async fn of_cluster(&self, session: &Session, output: Output) -> Result<Exported, CommandError> {
+    async fn of_cluster(&self, session: &Session, output: Target) -> Result<Exported, CommandError> {
         let all = Get::all(Keys::Prefix(self.prefix.clone()));
         let mut range = session.client().range(all, self.revision.map(Revision), session.reads()).await?;
         let mut out = Writer::new(output, self.revision.unwrap_or(range.revision().0));
@@ -113,7 +126,7 @@ impl Export {
     }
 
     /// Reads the backup twice: its checksum and its leases follow its keys.
-    fn of_backup(&self, source: &Source, output: Output) -> Result<Exported, CommandError> {
+    fn of_backup(&self, source: &Source, output: Target) -> Result<Exported, CommandError> {
         let mut file = open_backup(source)?;
         let (mut progress, mut checked) = (Progress::begin(), 0);
         let mut redis = BackupCheck::new();
@@ -156,7 +169,11 @@ impl Command for Export {
     type Report = Exported;
 
     async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Exported, CommandError> {
-        let output = Output::standard().map_err(|error| CommandError::unwritable(&error))?;
+        let output = match &self.file {
+            Some(file) => Target::File(PartFile::create(file, "export")?),
+            None => Target::Standard(Output::standard().map_err(|error| CommandError::unwritable(&error))?),
+        };
+
         match (self.backup.clone(), self.clone()) {
             (Some(source), this) => off_thread(move || this.of_backup(&source, output)).await,
             (None, _) => self.of_cluster(session, output).await,
@@ -164,7 +181,13 @@ impl Command for Export {
     }
 
     fn mode(&self) -> Mode {
-        if self.backup.is_some() { Mode::Converts(RUNS_ALONE) } else { Mode::WritesData(RUNS_ALONE) }
+        match (&self.backup, &self.file) {
+            (None, None) => Mode::WritesData(RUNS_ALONE),
+            (None, Some(_)) => Mode::Ordinary,
+            (Some(_), None) => Mode::Converts(RUNS_ALONE),
+            (Some(Source::StandardInput), Some(_)) => Mode::Converts(READS_ALONE),
+            (Some(Source::File(_)), Some(_)) => Mode::Offline,
+        }
     }
 }
 
@@ -201,15 +224,19 @@ async fn times_left(items: &[KeyValue], session: &Session) -> Result<BTreeMap<By
     Ok(keys.into_iter().zip(states).filter_map(|(key, state)| Some((key.clone(), state?.left_ms))).collect())
 }
 
-/// Standard output.
+enum Target {
+    Standard(Output),
+    File(PartFile),
+}
+
 struct Writer {
-    output: Output,
+    output: Target,
     exported: Exported,
     progress: Progress,
 }
 
 impl Writer {
-    fn new(output: Output, revision: u64) -> Self {
+    fn new(output: Target, revision: u64) -> Self {
         Self {
             output,
             exported: Exported {
@@ -231,7 +258,7 @@ impl Writer {
             self.exported.keys += 1;
             self.exported.size_bytes += record.size_bytes() as u64;
         }
-        if self.output.is_terminal() {
+        if matches!(&self.output, Target::Standard(output) if output.is_terminal()) {
             lines = String::from_utf8_lossy(&lines)
                 .lines()
                 .flat_map(|line| (harmless_json(line) + "\n").into_bytes())
@@ -239,12 +266,19 @@ impl Writer {
         } else {
             self.progress.update(|| format!("exported {}", counted(self.exported.keys, "key")));
         }
-        self.exported.is_read &= is_read(self.output.write(&lines))?;
+
+        match &mut self.output {
+            Target::Standard(output) => self.exported.is_read &= is_read(output.write(&lines))?,
+            Target::File(file) => file.write(&lines)?,
+        }
         Ok(())
     }
 
     fn finish(mut self) -> Result<Exported, CommandError> {
-        self.exported.is_read &= is_read(self.output.finish())?;
+        match self.output {
+            Target::Standard(output) => self.exported.is_read &= is_read(output.finish())?,
+            Target::File(file) => file.finish()?,
+        }
         Ok(self.exported)
     }
 }

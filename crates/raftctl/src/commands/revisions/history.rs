@@ -7,7 +7,7 @@ use crate::arguments::Arguments;
 use crate::commands::keys::range::{FROM_KEY, PREFIX, TO_KEY, checked_selection};
 use crate::error::CommandError;
 use crate::output::json::{Json, bytes_field, joined, json, optional, optional_bytes};
-use crate::output::text::{Text, tabbed};
+use crate::output::text::{Text, listed};
 use crate::output::{Report, Sink, units};
 use crate::redis_data;
 use crate::session::Session;
@@ -107,8 +107,8 @@ impl Report for Change {
     fn text(&self, is_terminal: bool) -> Text {
         let AgedChange { change, age_ms } = &self.change;
         let age = age_ms.map_or_else(|| "earlier".to_owned(), |age_ms| format!("{} ago", units::uptime(age_ms)));
-        let start = format!("{} ({age}) {} ", change.revision, self.kind()).into_bytes();
-        Text::out([start, tabbed([&*change.key].into_iter().chain(self.value()), is_terminal)].concat())
+        let start = format!("{} ({age}) {} ", change.revision, self.kind());
+        Text::out(listed(&start, &change.key, self.value(), is_terminal))
     }
 
     fn json(&self) -> Json {

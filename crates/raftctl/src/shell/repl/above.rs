@@ -1,7 +1,7 @@
 //! Printing above the line that is being typed.
 
 use std::io::{self, Write};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use rustyline::ExternalPrinter;
 
@@ -9,6 +9,8 @@ use rustyline::ExternalPrinter;
 #[derive(Clone)]
 pub(super) struct Above {
     printer: Arc<Mutex<dyn ExternalPrinter + Send>>,
+    /// Locked while another program has the terminal.
+    gate: Arc<Mutex<()>>,
     /// Written, but not yet printed: a flush prints it in one piece.
     unflushed: Vec<u8>,
     /// Printed before each line.
@@ -17,12 +19,17 @@ pub(super) struct Above {
 
 impl Above {
     pub(super) fn new(printer: impl ExternalPrinter + Send + 'static) -> Self {
-        Self { printer: Arc::new(Mutex::new(printer)), unflushed: Vec::new(), mark: "" }
+        Self { printer: Arc::new(Mutex::new(printer)), gate: Arc::default(), unflushed: Vec::new(), mark: "" }
     }
 
     /// The same terminal for notices. Their mark distinguishes them from the answer to the running command.
     pub(super) fn for_notices(&self) -> Self {
         Self { mark: "-- ", ..self.clone() }
+    }
+
+    /// Lets all printing wait for the end of the guard.
+    pub(super) fn hold(&self) -> MutexGuard<'_, ()> {
+        self.gate.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Prints one line.
@@ -36,6 +43,7 @@ impl Above {
     fn print(&self, text: &str) -> io::Result<()> {
         let text = text.split_inclusive('\n').flat_map(|line| [self.mark, line]).collect();
         tokio::task::block_in_place(|| {
+            drop(self.hold());
             let mut printer = self.printer.lock().unwrap_or_else(PoisonError::into_inner);
             printer.print(text).map_err(io::Error::other)
         })

@@ -10,10 +10,10 @@ use rustyline::highlight::{CmdKind, Highlighter};
 use rustyline::hint::{Hint, Hinter};
 use rustyline::{Context, Helper, Validator};
 
-use super::keys::{LiveKeys, Matches};
+use super::choices::Choices;
+use super::keys::LiveKeys;
 use super::line::{self, Expected, Part};
 use super::observer::{Observer, PROMPT_END};
-use crate::words;
 
 /// Why a line is read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -65,11 +65,12 @@ impl Completer for EditorHooks {
         let pair = |word: String| Pair { replacement: format!("{word} "), display: word };
         let candidates = match expected {
             Expected::Words(words) => words.into_iter().map(|word| pair(word.to_owned())).collect(),
-            Expected::Key(prefix) => {
-                let Matches { keys, has_more } = self.keys.with_prefix(&prefix);
-                // The editor inserts what all candidates have in common, which the keys that are not listed may lack.
-                let more = has_more.then(|| Pair { display: "…".to_owned(), replacement: String::new() });
-                keys.iter().map(|key| pair(words::quote(key))).chain(more).collect()
+            Expected::Key { prefix, may_be_flag } => self.keys.with_prefix(&prefix).candidates(&prefix, may_be_flag),
+            Expected::File(prefix) => Choices::of_files(&prefix).candidates(&prefix, false),
+            Expected::Node => {
+                let word = line.get(start..position).unwrap_or_default();
+                let name = |id| if word.starts_with('n') { format!("n{id}") } else { format!("{id}") };
+                self.observer.nodes().into_iter().map(name).filter(|name| name.starts_with(word)).map(pair).collect()
             }
             Expected::Anything => Vec::new(),
         };

@@ -15,9 +15,9 @@ use rustyline::{
 use super::above::Above;
 use super::helper::{EditorHooks, Purpose};
 use super::interrupts::Interrupts;
-use super::line;
-use crate::shell::script::parse_line;
-use crate::words;
+use crate::shell::script;
+use crate::state_folder::state_folder;
+use crate::words::{self, ends};
 
 /// The maximum number of lines in the history file.
 const HISTORY_LINES: usize = 1_000;
@@ -80,7 +80,7 @@ impl Input {
         let look = EventHandler::Conditional(Box::new(NoteEmptyLine(Arc::clone(&was_empty))));
         editor.bind_sequence(KeyEvent::ctrl('C'), look);
 
-        let history = history_file();
+        let history = state_folder().map(|folder| folder.join("history"));
         if let Some(history) = &history {
             // It does not exist before the first session.
             let _ = editor.load_history(history);
@@ -121,7 +121,7 @@ impl Input {
         *text = self.read_line(prompt, Purpose::Command)?;
 
         let mut needs_advice = true;
-        while let Some(mark) = line::open_mark(text) {
+        while let Some(mark) = ends::open_mark(text.as_bytes()) {
             if needs_advice && mark != '\\' {
                 let advice = words::literal_advice(&mark.to_string());
                 eprintln!("note: a {mark} quote is open; close it, or press Ctrl-C and {advice}");
@@ -182,10 +182,11 @@ impl Input {
 
     fn keep_history(&mut self, line: &str) {
         // `user add NAME PASSWORD` is rejected, but the password is in the line.
-        let may_have_password = |command| parse_line(command).is_err_and(|error| matches!(&*error.op, "user" | "auth"));
+        let may_have_password =
+            |command| script::parse(command).is_err_and(|error| matches!(&*error.op, "user" | "auth"));
         let has_url_with_login = line.contains("import") && line.contains("://") && line.contains('@');
         if has_url_with_login
-            || words::commands(line.as_bytes()).any(may_have_password)
+            || ends::commands(line.as_bytes()).any(may_have_password)
             || self.editor.add_history_entry(line).is_err()
         {
             return;
@@ -210,13 +211,4 @@ fn editor_config() -> io::Result<Config> {
         .history_ignore_space(true)
         .completion_type(rustyline::CompletionType::List)
         .build())
-}
-
-/// Returns `$XDG_STATE_HOME/raftctl/history`, by default `~/.local/state/raftctl/history`, and creates its directory.
-fn history_file() -> Option<PathBuf> {
-    let absolute = |name: &str| std::env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
-    let state = absolute("XDG_STATE_HOME").or_else(|| Some(absolute("HOME")?.join(".local/state")))?;
-    let directory = state.join("raftctl");
-    std::fs::create_dir_all(&directory).ok()?;
-    Some(directory.join("history"))
 }

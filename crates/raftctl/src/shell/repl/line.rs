@@ -1,7 +1,7 @@
 //! Analysis of a partially typed line: completions, hints and colours, all from the table of commands.
 
 use crate::spec::{FlagSpec, Spec};
-use crate::words::{self, SplitError};
+use crate::words::{self, ends};
 use crate::{commands, extra};
 
 /// The only global flag that a line can have.
@@ -23,8 +23,12 @@ pub(super) enum Part {
 pub(super) enum Expected {
     /// One of these words.
     Words(Vec<&'static str>),
-    /// A key with this prefix.
-    Key(Vec<u8>),
+    /// A key with this prefix. If `may_be_flag`, one that begins with a dash needs `--` before it.
+    Key { prefix: Vec<u8>, may_be_flag: bool },
+    /// A path with this prefix.
+    File(Vec<u8>),
+    /// The ID of a node.
+    Node,
     /// Any text.
     Anything,
 }
@@ -50,40 +54,14 @@ impl<'a> Typed<'a> {
             start: expected(line.get(..cursor).unwrap_or(line)).0,
             parts: parts(line).into_iter().map(|(text, _)| text).collect(),
             hint: hint(line),
-            is_unfinished: open_mark(line).is_some(),
+            is_unfinished: ends::open_mark(line.as_bytes()).is_some(),
         }
-    }
-}
-
-/// Returns the start and the end of each word, quotes included. An incomplete or invalid word extends to the end.
-pub(super) fn spans(line: &str) -> Vec<(usize, usize)> {
-    let is_blank = |byte| matches!(byte, b' ' | b'\t' | b'\n');
-    let (mut spans, mut at) = (Vec::new(), words::gap_end(line.as_bytes(), 0, is_blank));
-    while at < line.len() {
-        let end = words::word_at(line.as_bytes(), at, is_blank).map_or(line.len(), |(_, end)| end);
-        spans.push((at, end));
-        at = words::gap_end(line.as_bytes(), end, is_blank);
-    }
-    spans
-}
-
-/// Returns the open quote or final backslash with which the last command continues on the next line.
-pub(super) fn open_mark(text: &str) -> Option<char> {
-    let last = last_command(text);
-    if last.trim_ascii_start().starts_with('#') {
-        return None;
-    }
-
-    match words::split(last.as_bytes()).err()? {
-        SplitError::UnclosedQuote { quote, .. } => quote.chars().next_back(),
-        SplitError::TrailingBackslash { .. } => Some('\\'),
-        SplitError::UnknownEscape { .. } => None,
     }
 }
 
 /// Pasted text may have several commands, which line ends separate.
 fn commands_in(text: &str) -> impl Iterator<Item = &str> {
-    words::commands(text.as_bytes()).filter_map(|command| str::from_utf8(command).ok())
+    ends::commands(text.as_bytes()).filter_map(|command| str::from_utf8(command).ok())
 }
 
 fn last_command(text: &str) -> &str {
@@ -98,7 +76,7 @@ pub(super) fn expected(text: &str) -> (usize, Expected) {
 }
 
 fn expected_in_command(line: &str) -> (usize, Expected) {
-    let spans = spans(line);
+    let spans = words::spans(line.as_bytes());
     let start =
         spans.last().filter(|(_, end)| *end == line.len() && !ends_blank(line)).map_or(line.len(), |(at, _)| *at);
     let word = line.get(start..).unwrap_or_default();
@@ -109,22 +87,24 @@ fn expected_in_command(line: &str) -> (usize, Expected) {
     let Some((&command, arguments)) = earlier.split_first() else {
         return (start, begins(command_names().collect()));
     };
-    let Some(spec) = commands::find(command) else { return (start, Expected::Anything) };
+    let Some(spec) = commands::find(command) else {
+        // The faults of a local cluster are about nodes.
+        return (start, if extra::find(command.as_bytes()).is_some() { Expected::Node } else { Expected::Anything });
+    };
     if spec.name == "help" && arguments.is_empty() {
         return (start, begins(command_names().collect()));
     }
-    let place = Place::after(spec, arguments);
-    let expected = match place {
-        Place::Value(flag) if names_key(flag.value.unwrap_or_default()) => Expected::Key(unquoted(word)),
+
+    let has_flags = !arguments.contains(&"--");
+    let expected = match Place::after(spec, arguments) {
         Place::Value(flag) if flag.name == READ.name => begins(vec!["linearizable", "lease", "local"]),
-        Place::Value(_) => Expected::Anything,
-        Place::Word(_) if word.starts_with('-') && !arguments.contains(&"--") => {
+        Place::Value(flag) => named(spec, flag.value.unwrap_or_default(), word, false),
+        Place::Word(_) if word.starts_with('-') && has_flags => {
             let own: Vec<_> = spec.flags.iter().map(|flag| flag.name).filter(|name| name.starts_with(word)).collect();
             begins(if own.is_empty() { vec![READ.name] } else { own })
         }
         Place::Word(0) if spec.subcommands().next().is_some() => begins(spec.subcommands().collect()),
-        Place::Word(0) if names_key(first_word(spec)) => Expected::Key(unquoted(word)),
-        Place::Word(_) => Expected::Anything,
+        Place::Word(place) => named(spec, placeholder(spec, arguments, place), word, has_flags),
     };
     (start, expected)
 }
@@ -136,7 +116,7 @@ fn command_names() -> impl Iterator<Item = &'static str> {
 /// Returns the rest of the command's name, or of its usage, to show after the cursor.
 pub(super) fn hint(text: &str) -> Option<String> {
     let line = last_command(text);
-    let spans = spans(line);
+    let spans = words::spans(line.as_bytes());
     let (&(begin, end), rest) = spans.split_first()?;
     let name = line.get(begin..end)?;
     if !ends_blank(line) && rest.is_empty() {
@@ -177,7 +157,7 @@ fn parts_of_command(line: &str) -> Vec<(&str, Part)> {
     let mut parts = Vec::new();
     let mut at = 0;
     let mut spec = None;
-    for (place, (begin, end)) in spans(line).into_iter().enumerate() {
+    for (place, (begin, end)) in words::spans(line.as_bytes()).into_iter().enumerate() {
         parts.extend(line.get(at..begin).filter(|gap| !gap.is_empty()).map(|gap| (gap, Part::Plain)));
         let word = line.get(begin..end).unwrap_or_default();
         if place == 0 {
@@ -255,24 +235,35 @@ fn usage_parts(usage: &str) -> Vec<&str> {
     parts
 }
 
-fn first_word(spec: &Spec) -> &'static str {
-    usage_parts(spec.usage).first().map_or("", |part| part.trim_matches(['[', ']']))
+/// What the usage calls the positional argument at `place`, in the form of the subcommand among the `arguments`.
+fn placeholder(spec: &Spec, arguments: &[&str], place: usize) -> &'static str {
+    let forms: Vec<Vec<&str>> = spec.usage.split(" | ").map(usage_parts).collect();
+    let is_chosen = |form: &&Vec<&str>| form.first().is_some_and(|first| arguments.contains(first));
+
+    let form = forms.iter().find(is_chosen).or(forms.first());
+    form.and_then(|form| form.get(place)).map_or("", |part| part.trim_matches(['[', ']']))
 }
 
-/// Whether this placeholder stands for a key or a prefix.
-fn names_key(name: &str) -> bool {
-    matches!(name, "KEY" | "END" | "PREFIX" | "P")
+/// What may complete `word` in the place of this placeholder.
+fn named(spec: &Spec, placeholder: &str, word: &str, may_be_flag: bool) -> Expected {
+    match (placeholder, unquoted(word)) {
+        ("KEY" | "END" | "PREFIX" | "P", Some(prefix)) => Expected::Key { prefix, may_be_flag },
+        ("FILE" | "FILE.html", Some(prefix)) => Expected::File(prefix),
+        // Other commands take the ID of a lease.
+        ("ID", _) if matches!(spec.name, "leader" | "member" | "health") => Expected::Node,
+        _ => Expected::Anything,
+    }
 }
 
-/// Removes the quotes of an unfinished word.
-fn unquoted(word: &str) -> Vec<u8> {
+/// Removes the quotes of an unfinished word; `None` if it ends within an escape.
+fn unquoted(word: &str) -> Option<Vec<u8>> {
     let closed = ["", "'", "\""].map(|end| format!("{word}{end}"));
-    let split = closed.iter().find_map(|word| words::split(word.as_bytes()).ok());
-    split.and_then(|words| words.into_iter().next()).unwrap_or_default()
+    let words = closed.iter().filter(|_| !word.ends_with('\\')).find_map(|word| words::split(word.as_bytes()).ok())?;
+    Some(words.into_iter().next().unwrap_or_default())
 }
 
 fn ends_blank(line: &str) -> bool {
-    line.is_empty() || spans(line).last().is_none_or(|(_, end)| *end < line.len())
+    line.is_empty() || words::spans(line.as_bytes()).last().is_none_or(|(_, end)| *end < line.len())
 }
 
 #[cfg(test)]
@@ -282,14 +273,14 @@ mod tests {
     fn words(line: &str) -> (usize, Vec<&'static str>) {
         match expected(line) {
             (start, Expected::Words(words)) => (start, words),
-            (start, Expected::Key(_) | Expected::Anything) => (start, vec![]),
+            (start, _) => (start, vec![]),
         }
     }
 
     fn key(line: &str) -> Option<(usize, String)> {
         match expected(line) {
-            (start, Expected::Key(prefix)) => Some((start, String::from_utf8(prefix).unwrap())),
-            (_, Expected::Words(_) | Expected::Anything) => None,
+            (start, Expected::Key { prefix, .. }) => Some((start, String::from_utf8(prefix).unwrap())),
+            _ => None,
         }
     }
 
@@ -304,8 +295,8 @@ mod tests {
     #[test]
     fn later_words_are_flags_subcommands_or_topics_of_help() {
         assert_eq!(words("scan p --"), (7, vec!["--prefix", "--from-key", "--to-key", "--limit", "--keys", "--rev"]));
-        assert_eq!(words("set k v --"), (8, vec!["--if-absent", "--ttl", "--lease", "--keep-lease"]));
-        assert_eq!(words("put k v --"), (8, vec!["--if-absent", "--ttl", "--lease", "--keep-lease"]));
+        assert_eq!(words("set k v --"), (8, vec!["--if-absent", "--ttl", "--lease", "--keep-lease", "--file"]));
+        assert_eq!(words("put k v --"), (8, vec!["--if-absent", "--ttl", "--lease", "--keep-lease", "--file"]));
         assert_eq!(words("help st"), (5, vec!["status"]));
         assert_eq!(words("leader t"), (7, vec!["transfer"]));
         assert_eq!(words("member p"), (7, vec!["promote"]));
@@ -330,6 +321,19 @@ mod tests {
         assert_eq!(key("scan --limit 5"), None);
         assert_eq!(key("lease grant "), None);
         assert_eq!(key("status x"), None);
+    }
+
+    #[test]
+    fn files_and_nodes_are_completed_where_the_usage_has_one() {
+        for line in ["set k --file 'a b", "export --file 'a b", "import file 'a b", "backup 'a b", "record 'a b"] {
+            assert_eq!(expected(line).1, Expected::File(b"a b".into()), "{line}");
+        }
+        for line in ["leader transfer ", "member promote n", "member remove ", "health --without "] {
+            assert_eq!(expected(line).1, Expected::Node, "{line}");
+        }
+        for line in ["lease revoke ", "set k v --lease ", "member add ", "import etcd ", "get a\\"] {
+            assert_eq!(expected(line).1, Expected::Anything, "{line}");
+        }
     }
 
     #[test]
@@ -379,23 +383,11 @@ mod tests {
         assert_eq!(super::parts("se"), [("se", Part::Plain)]);
     }
 
-    #[test]
-    fn an_open_quote_or_final_backslash_continues_the_command() {
-        for line in ["txn 'if", "set k \"a", "set k $'a", "set k \\"] {
-            assert!(open_mark(line).is_some(), "{line}");
-        }
-        for line in ["", "txn 'if'", "set k v", "set k \\\\", "set k $'\\q'", "# don't", "# don't\nget k"] {
-            assert!(open_mark(line).is_none(), "{line}");
-        }
-        assert_eq!(spans("a 'b c' d\\ e"), [(0, 1), (2, 7), (8, 12)]);
-        assert_eq!(spans(r"set $'a\' b' c"), [(0, 3), (4, 12), (13, 14)], "an escaped quote ends no word");
-    }
-
     proptest::proptest! {
         /// Whatever is typed, and wherever the cursor is.
         #[test]
         fn any_line_can_be_analysed(line in "[a-z '\"\\\\$\\-ü\t\n#]{0,24}") {
-            let _ = (expected(&line), hint(&line), open_mark(&line));
+            let _ = (expected(&line), hint(&line));
             let whole: String = parts(&line).into_iter().map(|(text, _)| text).collect();
             proptest::prop_assert_eq!(whole, line);
         }

@@ -1,11 +1,10 @@
-//! Observes the cluster for the prompt, which shows the endpoint, the leader and the term. A new leader is also reported above
-//! the line.
+//! Observes the cluster for the prompt, which shows the leader. A new leader is also reported above the line.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use kv_client::internal::Overview;
-use kv_client::{Client, ClientConfig, NodeReport};
+use kv_client::{Client, ClientConfig};
 
 use super::above::Above;
 use crate::outage::Outage;
@@ -25,8 +24,8 @@ pub(super) struct View {
     /// Whether any node is reachable.
     is_reachable: bool,
     leader: Option<u64>,
-    /// The address of the leader for clients, if known.
-    address: Option<String>,
+    /// The IDs of the members.
+    nodes: Vec<u64>,
     term: u64,
     /// The reason for its election.
     reason: String,
@@ -41,28 +40,17 @@ impl View {
 
         let status = overview.cluster;
         let reason = status.last_change.map(|change| change.reason).unwrap_or_default();
-        let leads = |node: &NodeReport| Some(node.id) == status.leader;
-        let address = status.nodes.into_iter().find(leads).and_then(|node| node.address);
-        Self { is_reachable: true, leader: status.leader, address, term: status.term, reason, lost_majority }
+        let nodes = status.nodes.iter().map(|node| node.id).collect();
+        Self { is_reachable: true, leader: status.leader, nodes, term: status.term, reason, lost_majority }
     }
 
-    /// Returns the prompt, with as many details as fit `width`. `endpoint` is shown if the address of the leader is unknown.
-    fn prompt(&self, endpoint: &str, width: usize) -> String {
-        let Self { is_reachable, leader, address, term, .. } = self;
-        let address = harmless(address.as_deref().unwrap_or(endpoint));
-        let forms = match (is_reachable, leader) {
-            (false, _) => vec!["(no node reachable)".to_owned()],
-            // Commands try all nodes now, and the last one in use may be down.
-            (true, None) => vec![format!("(no leader, term {term})"), "(no leader)".to_owned()],
-            (true, Some(leader)) => vec![
-                format!("{address} (leader n{leader}, term {term})"),
-                format!("(leader n{leader}, term {term})"),
-                format!("(leader n{leader})"),
-            ],
-        };
-
-        let mut prompts = forms.into_iter().map(|form| format!("{form} {PROMPT_END}"));
-        prompts.find(|prompt| prompt.chars().count() <= width).unwrap_or_else(|| PROMPT_END.to_owned())
+    /// The usual forms have one width, so that each can replace another while a line is typed.
+    fn state(&self) -> String {
+        match self.leader {
+            _ if !self.is_reachable => "no answer".to_owned(),
+            None => "no leader".to_owned(),
+            Some(leader) => format!("leader n{leader}"),
+        }
     }
 
     /// Returns the message for a change to `next`, if there is one.
@@ -106,25 +94,24 @@ impl Observer {
 
     /// Returns the current prompt.
     pub(super) fn prompt(&self) -> String {
-        self.prompt_within(usize::MAX)
-    }
-
-    fn prompt_within(&self, width: usize) -> String {
-        match &*self.view() {
-            Some(view) => view.prompt(&self.session.client().address(), width),
-            None => format!("(connecting to a node) {PROMPT_END}"),
-        }
+        let state = self.view().as_ref().map_or_else(|| "connecting".to_owned(), View::state);
+        format!("({state}) {PROMPT_END}")
     }
 
     /// Returns the current prompt in the width of an earlier one, which the editor has measured.
     pub(super) fn prompt_in_place_of(&self, measured: &str) -> String {
-        let width = measured.chars().count();
-        format!("{:width$}", self.prompt_within(width))
+        let (prompt, width) = (self.prompt(), measured.len());
+        format!("{:width$}", if prompt.len() <= width { &prompt } else { PROMPT_END })
+    }
+
+    pub(super) fn nodes(&self) -> Vec<u64> {
+        self.view().as_ref().map(|view| view.nodes.clone()).unwrap_or_default()
     }
 
     /// Updates the leader from the answer to a command.
     pub(super) fn note_leader(&self, leader: u64, term: u64) {
-        *self.view() = Some(View { is_reachable: true, leader: Some(leader), term, ..View::default() });
+        let nodes = self.nodes();
+        *self.view() = Some(View { is_reachable: true, leader: Some(leader), nodes, term, ..View::default() });
     }
 
     /// Updates the status, and returns the message for a change.
@@ -166,21 +153,9 @@ mod tests {
     }
 
     #[test]
-    fn the_prompt_shows_endpoint_leader_and_term() {
-        assert_eq!(led(Some(2), 7).prompt("h:1", 80), "h:1 (leader n2, term 7) raftctl> ");
-        assert_eq!(led(None, 7).prompt("h:1", 80), "(no leader, term 7) raftctl> ");
-        assert_eq!(View::default().prompt("h:1", 80), "(no node reachable) raftctl> ");
-        let elsewhere = View { address: Some("h:2".to_owned()), ..led(Some(2), 7) };
-        assert_eq!(elsewhere.prompt("h:1", 80), "h:2 (leader n2, term 7) raftctl> ");
-    }
-
-    #[test]
-    fn a_prompt_drops_whole_details_to_fit_the_line_being_typed() {
-        let width = View::default().prompt("h:1", 80).len();
-        assert_eq!(led(Some(3), 3).prompt("h:1", width), "(leader n3, term 3) raftctl> ");
-        assert_eq!(led(Some(3), 30).prompt("h:1", width), "(leader n3) raftctl> ");
-        assert_eq!(led(None, 30).prompt("h:1", width), "(no leader) raftctl> ");
-        assert_eq!(led(Some(u64::MAX), 3).prompt("h:1", width), "raftctl> ");
+    fn the_prompt_shows_the_leader_or_what_is_wrong() {
+        let states = [led(Some(2), 7), led(None, 7), View::default()].map(|view| view.state());
+        assert_eq!(states, ["leader n2", "no leader", "no answer"]);
     }
 
     #[test]

@@ -1,13 +1,13 @@
 //! The text form of `log`: a row for each index, and a column for each node.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use raft_view::State;
 use unicode_width::UnicodeWidthStr;
 
 use super::{Entry, Logs, last_indexes};
 use crate::output::escape::{escape, harmless};
-use crate::output::text::table;
+use crate::output::text::{cut, table};
 use crate::words::quote;
 
 /// A narrower column would show too little of a command. Nodes that do not fit are shown below the others.
@@ -15,7 +15,12 @@ const MIN_COLUMN_WIDTH: usize = 24;
 /// What [`table`] puts between two columns.
 const GAP_WIDTH: usize = 2;
 
+/// The lines above the first entry.
+const HEADING_LINES: usize = 3;
+
 const LEGEND: &str = "? not known to be committed\n";
+const AGREEMENT_LEGEND: &str = "= the same on all nodes\n";
+const AGREEMENT_MARK: &str = "= ";
 
 /// `width` is that of the terminal, if there is one.
 pub(super) fn side_by_side(logs: &Logs, width: Option<usize>) -> String {
@@ -32,19 +37,48 @@ pub(super) fn side_by_side(logs: &Logs, width: Option<usize>) -> String {
     let per_table = (room / MIN_COLUMN_WIDTH).clamp(1, states.len().max(1));
     let cell_width = (room / per_table).saturating_sub(GAP_WIDTH);
 
+    let mut columns: Vec<Vec<String>> = states.iter().map(|(id, state)| node_column(*id, state, &rows)).collect();
+    let agreed = take_agreed(&mut columns, cell_width);
+
     let mut tables = Vec::new();
-    for group in states.chunks(per_table) {
+    for group in columns.chunks(per_table) {
         let mut lines: Vec<Vec<String>> = labels.iter().map(|label| vec![label.clone()]).collect();
-        for (id, state) in group {
-            for (line, cell) in lines.iter_mut().zip(node_column(*id, state, &rows)) {
-                line.push(shortened(cell, cell_width));
-            }
+        for column in group {
+            lines.iter_mut().zip(column).for_each(|(line, cell)| line.push(shortened(cell.clone(), cell_width)));
         }
-        tables.push(table(&lines));
+
+        let mut text = String::new();
+        for (place, line) in table(&lines).lines().enumerate() {
+            let wide = agreed.get(&place).map(|cell| shortened(cell.clone(), room.saturating_sub(GAP_WIDTH)));
+            text += &wide
+                .map_or_else(|| format!("{line}\n"), |cell| format!("{line:label_width$}{AGREEMENT_MARK}{cell}\n"));
+        }
+        tables.push(text);
     }
 
     let has_uncommitted = states.iter().any(|(_, state)| state.commit < state.last_index());
-    tables.join("\n") + if has_uncommitted { LEGEND } else { "" }
+    tables.join("\n")
+        + if agreed.is_empty() { "" } else { AGREEMENT_LEGEND }
+        + if has_uncommitted { LEGEND } else { "" }
+}
+
+/// Empties the cells that are the same for all nodes, and returns them by line, if that spares one of them from being cut.
+fn take_agreed(columns: &mut [Vec<String>], cell_width: usize) -> BTreeMap<usize, String> {
+    let [first, others @ ..] = &*columns else { return BTreeMap::new() };
+    let is_agreed = |(place, cell): &(usize, String)| {
+        !cell.is_empty() && !others.is_empty() && others.iter().all(|column| column.get(*place) == Some(cell))
+    };
+    let agreed: BTreeMap<_, _> = first.iter().cloned().enumerate().skip(HEADING_LINES).filter(is_agreed).collect();
+    if agreed.values().all(|cell| cell.width() <= cell_width) {
+        return BTreeMap::new();
+    }
+
+    for (place, cell) in columns.iter_mut().flat_map(|column| column.iter_mut().enumerate()) {
+        if agreed.contains_key(&place) {
+            cell.clear();
+        }
+    }
+    agreed
 }
 
 /// The indexes, with `None` where some are left out.
@@ -114,8 +148,6 @@ fn shortened(mut cell: String, width: usize) -> String {
         return cell;
     }
 
-    while cell.width() > width.saturating_sub(2) {
-        cell.pop();
-    }
+    cut(&mut cell, width.saturating_sub(2));
     cell + ".."
 }

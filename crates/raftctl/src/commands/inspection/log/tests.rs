@@ -51,6 +51,22 @@ index  term command      term command
 }
 
 #[test]
+fn a_command_on_which_the_logs_agree_gets_the_whole_width() {
+    let writes = [(1, "postgres://db.example:5432/shop"), (1, "b")];
+    let nodes = vec![node(1, Role::Leader, 2, 1, &writes), node(2, Role::Follower, 1, 1, &writes)];
+    let expected = "       \
+       n1, leader        n2, follower
+       term 1, commit 2  term 1, commit 1
+index  term command      term command
+1    = 1    set x postgres://db.example:5432/shop
+2      1    set x b      1?   set x b
+= the same on all nodes
+? not known to be committed
+";
+    assert_eq!(columns::side_by_side(&Logs { nodes, limit: 2 }, Some(60)), expected);
+}
+
+#[test]
 fn json_has_the_last_entries_of_each_node() {
     let entry = |index, committed, value| {
         let command = json!({"operation": "set", "key": "x", "value": value});
@@ -84,8 +100,8 @@ index  term command      term command
 #[test]
 fn every_node_is_shown_within_the_width_of_the_terminal() {
     let value = "日本\u{1b}\n".repeat(20);
-    let nodes = (1..=5).map(|id| node(id, Role::PreCandidate, 1, 1, &[(1, &value)])).collect();
-    let logs = Logs { nodes, limit: MAX_ENTRIES };
+    let nodes = (1..=5).map(|id| node(id, Role::PreCandidate, 1, 1, &[(id, &value)])).collect();
+    let logs = Logs { nodes, limit: DEFAULT_ENTRIES };
 
     for (width, tables) in [(28, 5), (40, 5), (80, 2), (200, 1)] {
         let text = columns::side_by_side(&logs, Some(width));
@@ -99,7 +115,7 @@ fn every_node_is_shown_within_the_width_of_the_terminal() {
 fn wide_characters_keep_the_columns_aligned_and_replaced_bytes_are_not_spelled_out() {
     let writes = [(1, "日本語"), (1, &*"🙂".repeat(15)), (1, "\u{fffd}\n")];
     let logs =
-        Logs { nodes: vec![node(1, Role::Leader, 3, 1, &writes), node(2, Role::Follower, 3, 1, &writes)], limit: 3 };
+        Logs { nodes: vec![node(1, Role::Leader, 0, 1, &writes), node(2, Role::Follower, 3, 1, &writes)], limit: 3 };
 
     let text = columns::side_by_side(&logs, Some(60));
     let start_of_last_column = |line: &str| line.rfind("1    set").map(|start| line[..start].width());
@@ -111,7 +127,7 @@ fn wide_characters_keep_the_columns_aligned_and_replaced_bytes_are_not_spelled_o
 
 #[test]
 fn an_empty_log_has_no_rows() {
-    let logs = Logs { nodes: vec![node(1, Role::Follower, 0, 1, &[])], limit: MAX_ENTRIES };
+    let logs = Logs { nodes: vec![node(1, Role::Follower, 0, 1, &[])], limit: DEFAULT_ENTRIES };
     assert!(columns::side_by_side(&logs, Some(80)).ends_with("index  term command\n"));
     assert_eq!(logs.json()["nodes"][0]["entries"], json!([]));
 }

@@ -28,11 +28,15 @@ use super::Transact;
 use crate::arguments::{lease_id, number, time_to_live};
 use crate::commands::keys::range::{keys_within, with_named_start};
 use crate::words;
+use crate::words::mistakes::QuotingMistake;
 
 /// The spellings of each flag that selects keys.
 const PREFIX: &[&str] = &["--prefix"];
 const FROM_KEY: &[&str] = &["--from-key", "--from"];
 const TO_KEY: &[&str] = &["--to-key", "--to"];
+
+/// The text of a transaction is mostly in single quotes, so they are no cure here.
+const LOST_QUOTES: &str = r#"nothing was written, since this word would lose quotes or backslashes; write it as in "{\"a\":1}" or "C:\\temp""#;
 
 /// The kind of a token.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -86,7 +90,12 @@ fn tokens(text: &[u8]) -> Result<Vec<Token>, String> {
         } else {
             let ends = |byte: u8| byte.is_ascii_whitespace() || b"();&=!<>".contains(&byte);
             let (word, end) = words::word_at(text, at, ends).map_err(|error| error.to_string())?;
-            let is_bare = !text.get(at..end).unwrap_or_default().iter().any(|byte| b"'\"\\".contains(byte));
+            let typed = text.get(at..end).unwrap_or_default();
+            if QuotingMistake::in_word(typed).is_some_and(QuotingMistake::loses_text) {
+                return Err(format!("column {column}: {LOST_QUOTES}"));
+            }
+
+            let is_bare = !typed.iter().any(|byte| b"'\"\\".contains(byte));
             tokens.push(Token { kind: if is_bare { Kind::Bare } else { Kind::Quoted }, word, column });
             at = end;
         }

@@ -6,7 +6,7 @@
 //!
 //! All objects of a file must have the same [`Format`].
 
-use std::io::BufRead;
+use std::io::{BufRead, Read as _};
 
 use kv_store::ops::MAX_PUT_BYTES;
 
@@ -19,6 +19,9 @@ const MAX_OBJECT_BYTES: usize = 13 * MAX_PUT_BYTES;
 const MAX_ENVELOPE_BYTES: usize = 1 << 10;
 
 const INCOMPLETE_LIST: &str = "the list does not end; is the file complete?";
+
+const REPORT: &str = "this is the report of `export` on standard error, which a terminal or 2>&1 has added; remove it and \
+                      any notes after it, or use `export --file`";
 
 pub(super) const EXPECTED: &str = r#"expected an object such as {"key":"a","value":"1"}"#;
 
@@ -134,9 +137,15 @@ impl<R: BufRead> Reader<R> {
                 (b']', Place::InList) => self.place = Place::Alone,
                 (b']', Place::InEtcdAnswer) => self.skip_envelope()?,
                 _ if is_filler(byte) => {}
+                (b'e', Place::Alone) if self.continues_with(b"xported ") => return Err(REPORT.to_owned()),
                 _ => return Err(EXPECTED.to_owned()),
             }
         }
+    }
+
+    /// Consumes the bytes that it compares.
+    fn continues_with(&mut self, text: &[u8]) -> bool {
+        (&mut self.input).bytes().map_while(Result::ok).take(text.len()).eq(text.iter().copied())
     }
 
     /// Whether the bytes up to the first closing brace are the beginning of an answer of etcd.
@@ -213,6 +222,14 @@ mod tests {
         let mut reader = Reader::new(BufReader::with_capacity(chunk_bytes, input));
         let records = std::iter::from_fn(|| reader.next().transpose());
         records.map(|record| Ok(Record { format: Format::Export, ..record? })).collect()
+    }
+
+    #[test]
+    fn the_report_of_an_export_is_named_as_such() {
+        let saved = b"{\"key\":\"a\",\"value\":\"1\"}\r\nexported 1 key (2B) of revision 1\r\n";
+        for chunk_bytes in [1, 100] {
+            assert_eq!(read(&saved[..], chunk_bytes).unwrap_err(), format!("line 2: {REPORT}"));
+        }
     }
 
     fn text_or_bytes() -> impl Strategy<Value = Vec<u8>> {

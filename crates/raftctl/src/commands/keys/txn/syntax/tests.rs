@@ -30,7 +30,7 @@ fn the_example_of_the_help() {
 #[test]
 fn blanks_quotes_and_missing_parts() {
     let then = |text: &str| parse(text.as_bytes()).unwrap().then;
-    assert_eq!(then("then set 'a b' \"then;\"; set k 'it''s'"), [set("a b", "then;"), set("k", "its")]);
+    assert_eq!(then("then set 'a b' \"then;\"; set k 'it'\\''s'"), [set("a b", "then;"), set("k", "it's")]);
     assert_eq!(then("then set k $'a\\'\\x41'"), [set("k", "a'A")]);
     assert_eq!(then("then"), []);
     assert_eq!(then("if absent(k)then set k v;"), [set("k", "v")]);
@@ -106,6 +106,18 @@ fn errors_name_the_column() {
     }
     let unclosed = parse(b"then set a 'b").unwrap_err();
     assert!(unclosed.starts_with("the ' at column 12 is not closed"), "{unclosed}");
+}
+
+#[test]
+fn a_word_that_would_lose_quotes_is_refused_and_the_advice_works() {
+    for text in
+        [r#"then set k {"a":1}"#, r"then set k C:\temp", "then set k 'O''Brien'", r#"if value(k) == ["a"] then"#]
+    {
+        assert!(parse(text.as_bytes()).unwrap_err().ends_with(LOST_QUOTES), "{text}");
+    }
+
+    let advised = parse(br#"then set a "{\"a\":1}"; set b "C:\\temp""#).unwrap();
+    assert_eq!(advised.then, [set("a", r#"{"a":1}"#), set("b", r"C:\temp")]);
 }
 
 /// Several escaped quotes in a word, and a literal dollar before a quote.
