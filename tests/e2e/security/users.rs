@@ -203,6 +203,16 @@ fn users_survive_backup_restore_and_recover_and_the_log_shows_no_secret() {
 }
 
 #[test]
+fn a_node_that_restarts_alone_says_why_it_cannot_show_its_log() {
+    let mut cluster = secured(2);
+    cluster.kill_all();
+    cluster.node(1).start();
+
+    let root = user(&cluster, "root").with("--timeout", "1s");
+    until(|| root.run(&["log"]).text(), |error| error.contains("cannot confirm its users until it has a leader"));
+}
+
+#[test]
 fn the_common_name_of_a_certificate_is_a_user() {
     let mut cluster = Cluster::new(1, &[]);
     certificates::create(cluster.folder()).unwrap().0.issue("web").unwrap();

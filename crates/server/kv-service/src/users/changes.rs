@@ -70,16 +70,16 @@ impl Users {
 
     /// A new cluster with an initial password is never open to everybody.
     pub(super) fn check_initialized(&self, context: &Context<'_, '_>) -> Result<(), RequestError> {
-        match &self.initial_root {
-            Some(InitialRoot { is_in_doubt: true, .. }) if !context.store().auth().was_enabled() => {
-                Err(super::behind())
-            }
-            Some(InitialRoot { obstacle, .. }) if !context.store().auth().was_enabled() => {
-                let message = format!("this node serves nothing until the initial root password is set: {obstacle}");
-                Err(rejection(RequestErrorKind::NoLeader, message))
-            }
-            Some(_) | None => Ok(()),
-        }
+        let Some(initial) = self.initial_root.as_ref().filter(|_| !context.store().auth().was_enabled()) else {
+            return Ok(());
+        };
+
+        let message = if initial.is_in_doubt {
+            "this node cannot confirm its users until it has a leader; start a majority of the nodes".to_owned()
+        } else {
+            format!("this node serves nothing until the initial root password is set: {}", initial.obstacle)
+        };
+        Err(rejection(RequestErrorKind::NoLeader, message))
     }
 
     /// Returns the entry that sets the initial password, if it is due. Only the first one in the log has an effect.
