@@ -57,6 +57,7 @@ const COMMANDS: Hints = &[
 /// Flags of etcdctl and Consul, and what does their job here.
 const FLAGS: Hints = &[
     (&["-w", "--write-out", "-format", "-detailed"], "`--output json` prints JSON"),
+    (&["--file"], "`import file FILE`, `backup FILE` and `export --file FILE` work on files"),
     (&["-recurse"], "`scan PREFIX` reads several keys, and `del --prefix` deletes them"),
     (&["--keys-only", "-keys"], "`scan --keys` lists keys"),
     (&["--print-value-only"], "`get` prints only the value"),

@@ -42,8 +42,8 @@ use crate::output::text::counted;
 use crate::output::{self, Finished, Outcome, Output, Terminal};
 use crate::session::Session;
 use crate::spec::{Invocation, Mode};
-use crate::words::ends;
 use crate::words::mistakes::QuotingMistake;
+use crate::words::{self, ends};
 
 /// The maximum number of concurrent watches.
 const MAX_WATCHES: usize = 100;
@@ -300,7 +300,8 @@ fn parse(command: &[u8], next: Option<&[u8]>) -> Result<Option<Invocation>, Comm
     let command = if command.trim_ascii() == br"\q" { b"exit" } else { command };
     let Some(mut invocation) = script::parse(command)? else { return Ok(None) };
 
-    let is_quoted = matches!(command.trim_ascii_end(), [.., b'\'' | b'"']);
+    let last_word = words::spans(command).pop().and_then(|(start, _)| command.get(start..));
+    let is_quoted = matches!(last_word, Some([b'\'' | b'"', ..] | [b'$', b'\'', ..]));
     if invocation.downcast::<Set>().is_some() && !is_quoted && next.is_some_and(is_of_document) {
         return Err(script::not_written(invocation.spec, QuotingMistake::Beginning));
     }

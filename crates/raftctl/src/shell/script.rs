@@ -114,11 +114,18 @@ pub(super) fn parse(line: &[u8]) -> Result<Option<Invocation>, CommandError> {
         _ if line.trim_ascii_start().starts_with(b"#") => return Ok(None),
         Ok(words) if words.is_empty() => return Ok(None),
         Ok(words) => words,
-        Err(error) => return Err(refusal(line, FailureKind::Usage, error.to_string())),
+        Err(error) => {
+            let lines = line.trim_ascii().split(|byte| *byte == b'\n').count();
+            let extent =
+                if lines > 1 { format!("; none of the {lines} lines of this command has run") } else { String::new() };
+            return Err(refusal(line, FailureKind::Usage, format!("{error}{extent}")));
+        }
     };
 
     let invocation = parser::parse(&words, Origin::Session)?;
     match QuotingMistake::find(line) {
+        // The other lines were most likely commands, which would be skipped in silence.
+        Some(mistake @ QuotingMistake::JoinedLines { .. }) => Err(not_written(invocation.spec, mistake)),
         // A note would come too late for the value that is overwritten.
         Some(mistake) if mistake.loses_text() && invocation.spec.writes => Err(not_written(invocation.spec, mistake)),
         mistake => Ok(Some(Invocation { note: mistake.as_ref().map(QuotingMistake::to_string), ..invocation })),

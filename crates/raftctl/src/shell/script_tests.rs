@@ -120,6 +120,14 @@ fn a_quoted_value_may_have_several_lines_and_none_of_them_runs() {
         assert_eq!(answers(script.as_bytes(), false), (vec![SET.to_owned(), stored], Exit::DONE));
     }
 
+    let (lines, _) = answers(b"set a '1\r\n2'\nget a\n", false);
+    assert_eq!(lines[1], got(r"1\r\n2"), "a generated script keeps the line ends of its values");
+
+    let (lines, exit) = answers(b"get it's\nset a 1\nget it's\n", false);
+    assert!(lines[0].contains("joins 3 lines") && exit == Exit::USAGE, "{lines:?}");
+    let (lines, _) = answers(b"set a 1 # don't\nget a\nget b\n", true);
+    assert!(lines[0].contains("none of the 3 lines"), "{lines:?}");
+
     let too_long = format!("set a '{}", "x".repeat(MAX_COMMAND_BYTES));
     for invalid in ["set a b 'c", r"set a $'\q", "frob 'a", &too_long] {
         let (lines, _) = answers(format!("{invalid}\nset a 1\n'\nget a").as_bytes(), true);

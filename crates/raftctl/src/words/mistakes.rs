@@ -14,6 +14,8 @@ pub(crate) enum QuotingMistake {
     Apostrophes,
     /// `'O''Brien'`, as in SQL.
     DoubledQuote,
+    /// `'say 'hi' now'`
+    InnerQuotes,
     BareJson,
     Backslash,
     /// The first line of a document that is not quoted.
@@ -104,11 +106,15 @@ impl QuotingMistake {
             Some(Self::BareJson)
         } else if is_open_quote && previous.is_bare(is_letter_or_digit) && joins_lines(step.byte, later) {
             Some(Self::JoinedLines { count: word.split(|byte| *byte == b'\n').count() })
+        } else if is_open_quote && previous.is_bare(is_letter) && word.first() == Some(&step.byte) {
+            Some(Self::InnerQuotes)
         } else if step.opens(Quote::Single) && previous.is_bare(is_letter) && is_next(is_letter) {
             Some(Self::Apostrophes)
         } else if step.opens(Quote::Single) && previous.closes(Quote::Single) {
             Some(Self::DoubledQuote)
-        } else if step.after == Place::Escaped(None) && escaped.is_some_and(is_letter_or_digit) {
+        } else if step.after == Place::Escaped(None)
+            && escaped.is_some_and(|byte| is_letter_or_digit(byte) || byte == b'.')
+        {
             Some(Self::Backslash)
         } else if step.after == Place::Escaped(Some(Quote::Double)) && is_next(|byte| b"ntx".contains(&byte)) {
             Some(Self::Escape)
@@ -149,6 +155,9 @@ impl fmt::Display for QuotingMistake {
                 f.write_str(r#"the apostrophes are removed, as in a shell; to keep them, write "O'Brien""#)
             }
             Self::DoubledQuote => f.write_str(r#"'' is removed, as in a shell; for an apostrophe, write "O'Brien""#),
+            Self::InnerQuotes => f.write_str(
+                r#"the inner quotes are removed, as in a shell; to keep them, write 'it'\''s' or "say \"hi\"", or use `edit KEY`"#,
+            ),
             Self::BareJson => f.write_str(
                 r#"the double quotes are removed, as in a shell; to keep them, put JSON in single quotes: '{"a":1}'"#,
             ),
@@ -176,6 +185,9 @@ mod tests {
             ("set a rock'n'roll", QuotingMistake::Apostrophes),
             ("set a 'O''Brien'", QuotingMistake::DoubledQuote),
             (r#"set a {"b":"\n"}"#, QuotingMistake::BareJson),
+            (r#"set a '{"csp":"default-src 'self'"}'"#, QuotingMistake::InnerQuotes),
+            (r#"set a "say "hi" now""#, QuotingMistake::InnerQuotes),
+            (r"set a ^a\.json$", QuotingMistake::Backslash),
             (r#"cas a 1 [1,"a b"]"#, QuotingMistake::BareJson),
             (r#"set a "{ "b": 1 }""#, QuotingMistake::BareJson),
             ("set a {'b':1}", QuotingMistake::BareJson),

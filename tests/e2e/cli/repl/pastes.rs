@@ -33,6 +33,7 @@ fn a_value_that_quoting_would_mangle_is_not_written() {
         (r"set p C:\Users\me", r"write 'C:\temp'"),
         (r#"txn 'then set j {"a":1}'"#, r#""{\"a\":1}""#),
         ("set j {\r  \"a\": 1\r}", "the first line of a document"),
+        ("set e A=\"1\"\rB=\"2\"", "the first line of a document"),
         ("set y server:\r  port: 80", "the first line of a document"),
     ] {
         enter(&mut terminal, &pasted(text));

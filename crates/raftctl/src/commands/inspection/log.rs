@@ -26,8 +26,8 @@ pub(crate) const COMMANDS: &[Spec] = &[Spec {
             request, also if it changed nothing. It is shown by its kind, key and new value,\n\
             without conditions or flags; a command such as `touch` may be sent as a `txn`.\n\
             Two dots stand for what is cut off, or is no longer in the node's memory.\n\
-            With users it needs the role root. A node learns its users from its log, so after a\n\
-            restart it may show nothing until it has had a leader.\n\
+            With users it needs the role root, and a node that has restarted may need a leader\n\
+            first, since it learns its users from the committed part of its log.\n\
             `raftd log` prints the whole log of a stopped node, and `history` the changes of keys.",
     examples: &["log", "log --limit 100"],
     parse: |arguments| {

@@ -2,6 +2,8 @@
 
 mod draft;
 
+use std::time::{Duration, Instant};
+
 use bytes::Bytes;
 use kv_client::{Compare, Consistency, Item, Keys, Op, Put, PutLease, Relation, Test, Txn};
 use serde::de::IgnoredAny;
@@ -15,7 +17,7 @@ use crate::error::{CommandError, FailureKind};
 use crate::output::escape::harmless;
 use crate::output::json::{Json, json};
 use crate::output::text::Text;
-use crate::output::{Report, Sink};
+use crate::output::{Note, Report, Sink};
 use crate::session::Session;
 use crate::shell::caution;
 use crate::spec::{Command, FlagSpec, Mode, Parsed, Spec};
@@ -29,13 +31,16 @@ pub(super) const EDIT: Spec = Spec {
     flags: &[FlagSpec::valued("--file", "FILE", "begin with this file, such as a draft that was kept")],
     notes: "The editor is $VISUAL, $EDITOR or vi. It must wait until you are done, as `code --wait` does.\n\
             The value is written only if nobody has written the key meanwhile, and keeps its expiry.\n\
-            It ends with a line end only if it did before. If it was JSON and no longer is, you are asked.\n\
+            A line end that the editor adds is dropped. If JSON has become invalid, you are asked.\n\
             A draft that is not written stays in the folder of the history, and the error names it.",
     examples: &["edit config/dev"],
     writes: true,
     parse: Edit::parse,
     ..Spec::DEFAULT
 };
+
+/// An editor that ends sooner has most likely passed the file on to a window.
+const LEAST_EDITING_TIME: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
 struct Edit {
@@ -76,7 +81,7 @@ impl Edit {
 impl Command for Edit {
     type Report = Edited;
 
-    async fn run(&self, session: &Session, _: &mut dyn Sink) -> Result<Edited, CommandError> {
+    async fn run(&self, session: &Session, sink: &mut dyn Sink) -> Result<Edited, CommandError> {
         let got = session.client().get(self.key.clone(), Consistency::Linearizable).await?;
         let old = got.item.as_ref().map(|item| item.value.clone()).unwrap_or_default();
         let start = match &self.file {
@@ -92,8 +97,16 @@ impl Command for Edit {
         // Editors have their own uses for Ctrl-C, which the terminal also sends to this process.
         let _ignored = signal(SignalKind::interrupt());
         let draft = Draft::create(&self.key, &start, is_json_document(&start))?;
-        let written = match revised(&draft, &old).await {
-            Ok(value) if value == old => Ok(Edited { is_set: false, revision: got.revision.0 }),
+        let opened = Instant::now();
+        let written = match revised(&draft, &old, &start).await {
+            Ok(value) if value == old => {
+                if opened.elapsed() < LEAST_EDITING_TIME {
+                    sink.send(&Note(
+                        "the editor has ended at once; if it is still open, make it wait, as `code --wait` does".into(),
+                    ));
+                }
+                Ok(Edited { is_set: false, revision: got.revision.0 })
+            }
             Ok(value) => {
                 self.write(session, got.item.as_ref(), value).await.map(|revision| Edited { is_set: true, revision })
             }
@@ -115,12 +128,13 @@ impl Command for Edit {
 }
 
 /// Runs the editor until the user is content. Returns the value that is to replace the `old` one.
-async fn revised(draft: &Draft, old: &[u8]) -> Result<Bytes, CommandError> {
+async fn revised(draft: &Draft, old: &[u8], start: &[u8]) -> Result<Bytes, CommandError> {
     loop {
         draft.run_editor()?;
         let value = with_end_of(old, draft.read().await?);
 
-        let Some(doubt) = doubt(old, &value).filter(|_| caution::can_ask()) else { return Ok(value) };
+        let doubt = doubt(old, &value).or_else(|| doubt(start, &value));
+        let Some(doubt) = doubt.filter(|_| caution::can_ask()) else { return Ok(value) };
         let answer =
             caution::ask(&format!("{doubt}. Edit it again, store it, or cancel? [E/s/c] ")).unwrap_or_default();
         match &*answer.trim().to_lowercase() {
@@ -134,9 +148,10 @@ async fn revised(draft: &Draft, old: &[u8]) -> Result<Bytes, CommandError> {
     }
 }
 
-/// Editors add a line end, which would make `green` another value.
+/// Editors add a line end, which would make `green` another value. A new document of several lines keeps it.
 fn with_end_of(old: &[u8], mut text: Bytes) -> Bytes {
-    if !old.ends_with(b"\n") && text.ends_with(b"\n") {
+    let is_new_document = old.is_empty() && text.trim_ascii_end().contains(&b'\n');
+    if !is_new_document && !old.ends_with(b"\n") && text.ends_with(b"\n") {
         let end_bytes = if text.ends_with(b"\r\n") && !old.ends_with(b"\r") { 2 } else { 1 };
         text.truncate(text.len() - end_bytes);
     }
@@ -180,7 +195,8 @@ mod tests {
     fn a_value_ends_with_a_line_end_only_if_it_did_before() {
         for (old, saved, stored) in [
             ("a", "b\n", "b"),
-            ("", "b\n\n", "b\n"),
+            ("", "b\n", "b"),
+            ("", "a\nb\n", "a\nb\n"),
             ("a\n", "b\n", "b\n"),
             ("a\n", "b", "b"),
             ("a\r\nb", "a\r\nc\r\n", "a\r\nc"),

@@ -59,6 +59,7 @@ impl Get {
     fn parse(arguments: &Arguments) -> Parsed {
         arguments.at_most_one_of(&["--full", "--raw", "--file"])?;
         let shape = match arguments.path("--file")? {
+            Some(file) if file.as_os_str() == "-" => Shape::Raw,
             Some(file) => Shape::File(file),
             None if arguments.has("--full") => Shape::Full,
             None if arguments.has("--raw") => Shape::Raw,

@@ -83,7 +83,7 @@ impl Export {
             [b"redis", _] => return Ok(Box::new(redis::Plan::parse(Direction::Export, arguments)?)),
             _ => {
                 return Err(
-                    "expected `export` with only flags, such as --file FILE, or `export redis redis://HOST:PORT`"
+                    "expected `export` with only flags, such as --prefix P and --file FILE, or `export redis redis://HOST:PORT`"
                         .to_owned(),
                 );
             }

@@ -1,4 +1,5 @@
-//! Cuts a script into commands. Lines end in LF or CR LF, which the last one may lack.
+//! Cuts a script into commands. Lines end in LF or CR LF, which the last one may lack. A quoted CR LF is part of its value, unless
+//! the script's own lines end so.
 
 use std::cell::Cell;
 use std::fs::File;
@@ -47,6 +48,8 @@ impl<I: Input> Read for Impatient<I> {
 
 pub(super) struct Reader {
     text: Box<dyn BufRead>,
+    /// Whether the last line end outside quotes was CR LF.
+    has_crlf: bool,
     awaits_second_line: Rc<Cell<bool>>,
 }
 
@@ -54,7 +57,7 @@ impl Reader {
     pub(super) fn new(input: impl Input + 'static) -> Self {
         let awaits_second_line = Rc::default();
         let text = text_input::decoded(Impatient { input, awaits_second_line: Rc::clone(&awaits_second_line) });
-        Self { text: Box::new(text), awaits_second_line }
+        Self { text: Box::new(text), has_crlf: false, awaits_second_line }
     }
 
     pub(super) fn is_at_end(&mut self) -> bool {
@@ -64,16 +67,26 @@ impl Reader {
     /// Reads the next command without its end, but keeps only one byte beyond the limit; `None` at the end of the input.
     pub(super) fn next_command(&mut self) -> io::Result<Option<Vec<u8>>> {
         let (mut command, mut place, mut is_first_line) = (Vec::new(), Place::Start, true);
+        let mut follows_cr = false;
 
-        while let Some(byte) = self.text.fill_buf()?.first().copied() {
+        loop {
+            let Some(byte) = self.text.fill_buf()?.first().copied() else {
+                return Ok((!command.is_empty()).then(|| self.finished(command)));
+            };
             self.text.consume(1);
-            if byte == b'\r' && matches!(self.text.fill_buf()?, [] | [b'\n', ..]) {
+
+            let is_quoted = matches!(place, Place::Quoted(_) | Place::Escaped(Some(_)));
+            if byte == b'\r' && !is_quoted && matches!(self.text.fill_buf()?, [] | [b'\n', ..]) {
+                follows_cr = true;
                 continue;
             }
 
-            let Some(next) = place.after(byte) else { return Ok(Some(command)) };
+            let Some(next) = place.after(byte) else {
+                self.has_crlf = follows_cr;
+                return Ok(Some(self.finished(command)));
+            };
             if byte == b'\n' && std::mem::take(&mut is_first_line) && !self.has_second_line()? {
-                break;
+                return Ok(Some(command));
             }
 
             place = next;
@@ -81,8 +94,17 @@ impl Reader {
                 command.push(byte);
             }
         }
+    }
 
-        Ok((!command.is_empty()).then_some(command))
+    /// What is too long must stay so.
+    fn finished(&self, command: Vec<u8>) -> Vec<u8> {
+        if !self.has_crlf || command.len() > MAX_COMMAND_BYTES {
+            return command;
+        }
+
+        let lines = command.split_inclusive(|byte| *byte == b'\n');
+        let with_lf = lines.flat_map(|line| line.strip_suffix(b"\r\n").map_or([line, b""], |text| [text, b"\n"]));
+        with_lf.flatten().copied().collect()
     }
 
     fn has_second_line(&mut self) -> io::Result<bool> {
