@@ -104,11 +104,11 @@ fn values_may_contain_any_bytes() {
 }
 
 #[test]
-fn json_that_loses_its_quotes_in_a_script_gets_a_note() {
+fn json_that_would_lose_its_quotes_in_a_script_is_not_written() {
     let cluster = Cluster::start(1);
-    for (value, stored, has_note) in [(r#"{"max":1}"#, "{max:1}", true), (r#"'{"max":1}'"#, r#"{"max":1}"#, false)] {
+    for (value, stored) in [(r#"{"max":1}"#, None), (r#"'{"max":1}'"#, Some(r#"{"max":1}"#))] {
         let answer = cluster.ctl().run_with_input(&[], format!("set limits {value} --ttl 1d").as_bytes());
-        assert_eq!(answer.stderr.contains("single quotes"), has_note, "{answer:?}");
-        assert_eq!(cluster.ctl().run(&["get", "limits"]).done()["value"], stored);
+        assert_eq!(answer.text().contains("single quotes"), stored.is_none(), "{answer:?}");
+        assert_eq!(cluster.ctl().run(&["get", "limits"]).json()["value"].as_str(), stored);
     }
 }
