@@ -12,7 +12,7 @@
 
 /// Start here: `get`, `set`, `scan`, `del` and `txn`.
 pub(crate) mod keys {
-    mod edit;
+    pub(super) mod edit;
     pub(crate) mod get;
     pub(crate) mod kv;
     pub(crate) mod range;
@@ -50,7 +50,7 @@ pub(crate) mod admin {
 }
 
 /// The data movers, which are a third of this crate.
-pub(crate) mod movers;
+mod movers;
 
 pub(crate) mod completions;
 pub(crate) mod help;
@@ -59,7 +59,7 @@ pub(crate) mod repl;
 use self::admin::{member, user};
 use self::coordination::{lease, lock, watch};
 use self::inspection::{bench, clients, du, hash, health, log, record, status, top};
-use self::keys::{kv, range, txn};
+use self::keys::{edit, get, kv, range, txn};
 use self::movers::{backup, export, import, revert};
 use self::revisions::{compact, history};
 use crate::spec::Spec;
@@ -79,7 +79,10 @@ impl Group {
 
 /// All commands, in the order of `help`.
 pub(crate) const GROUPS: &[Group] = &[
-    Group { heading: "Keys", files: &[kv::COMMANDS, range::COMMANDS, txn::COMMANDS] },
+    Group {
+        heading: "Keys",
+        files: &[kv::COMMANDS, get::COMMANDS, edit::COMMANDS, kv::UPDATES, range::COMMANDS, txn::COMMANDS],
+    },
     Group { heading: "Watches, leases and locks", files: &[watch::COMMANDS, lease::COMMANDS, lock::COMMANDS] },
     Group { heading: "History", files: &[history::COMMANDS, revert::COMMANDS, compact::COMMANDS] },
     Group {

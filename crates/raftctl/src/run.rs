@@ -6,7 +6,6 @@ use std::io::{self, IsTerminal, Write};
 use std::os::fd::AsFd;
 use std::process::ExitCode;
 
-use crate::commands;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, Form, Output, Terminal};
 use crate::session::{Options, Session};
@@ -14,6 +13,7 @@ use crate::shell::command_line::CommandLine;
 use crate::shell::parser::{self, Origin};
 use crate::shell::{caution, repl, script};
 use crate::spec::{Invocation, Mode};
+use crate::{commands, question};
 
 /// The whole of the program `raftctl`. Unlike [`run`], it may start its own executable again, as the guard of a lock's command.
 pub fn run_as_program() -> ExitCode {
@@ -75,7 +75,7 @@ fn execute<Out: Write + Send, Notes: Write + Send>(
 
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let run = |invocation, output: &mut Output<Out, Notes>| {
-        let ask = |_: &mut _, question: &str| caution::ask(question);
+        let ask = |_: &mut _, text: &str| question::ask(text);
         caution::run(&invocation, output, ask, |output, invocation| runtime.block_on(invocation.run(&session, output)))
     };
 

@@ -145,6 +145,9 @@ const COMMANDS: &str = r#"
     shaped raftctl revert --all --ago 0s --with-locks
     raftctl export --prefix u/ 2> /dev/null | tee keys.jsonl; shaped raftctl import file keys.jsonl
     shaped raftctl import file keys.jsonl --keep-existing
+    shaped raftctl export --prefix u/ --file saved.jsonl
+    raftctl set f/1 --file password > /dev/null; shaped raftctl get f/1 --full; shaped raftctl get f/1 --file value
+    export VISUAL=true; shaped raftctl edit f/1 --file keys.jsonl; raftctl del f/1 > /dev/null
     raftctl backup undo.raftd > /dev/null; shaped raftctl revert --prefix u/ --from-backup undo.raftd --overwrite
     raftctl revert --all --from-backup undo.raftd --merge left --into-database 9 2> /dev/null | shape
     raftctl export --from-backup monday.raftd --prefix a 2> /dev/null

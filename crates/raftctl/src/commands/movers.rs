@@ -11,7 +11,7 @@ pub(crate) mod backup;
 mod batches;
 mod etcd;
 pub(crate) mod export;
-pub(crate) mod file;
+mod file;
 pub(crate) mod import;
 mod overload;
 mod preflight;

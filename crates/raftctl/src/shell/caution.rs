@@ -1,9 +1,10 @@
 //! Asks on a terminal before a command carries out the plan that it has made.
 
-use std::io::{self, IsTerminal, Write};
+use std::io::{self, Write};
 
 use crate::error::CommandError;
 use crate::output::Outcome;
+use crate::question::can_ask;
 use crate::spec::{Invocation, Proposal};
 
 /// Runs `invocation`, and then what it proposes, as far as the user agrees. Both `ask` and `run` need the `shell`.
@@ -31,15 +32,4 @@ pub(crate) fn run<S>(
         return Ok(Err(invocation.spec.blame(CommandError::usage(declined).cancelled())));
     }
     run(shell, &Invocation::new(invocation.spec, command))
-}
-
-pub(crate) fn can_ask() -> bool {
-    io::stdin().is_terminal() && io::stderr().is_terminal()
-}
-
-/// Asks on a terminal that no line editor has.
-pub(crate) fn ask(question: &str) -> Option<String> {
-    eprint!("{question}");
-    let mut answer = String::new();
-    io::stdin().read_line(&mut answer).ok().map(|_| answer)
 }

@@ -12,7 +12,7 @@ use crate::commands::help::Help;
 use crate::commands::keys::kv::{Increment, Set, ValueSource};
 use crate::commands::keys::range::Scan;
 use crate::commands::keys::txn::Transact;
-use crate::commands::movers::file::input::Source;
+use crate::source::Source;
 
 #[track_caller]
 fn parses(line: &str, wanted: &impl Debug) {

@@ -12,18 +12,18 @@ use tokio::signal::unix::{SignalKind, signal};
 use self::draft::Draft;
 use super::kv::read_value;
 use crate::arguments::Arguments;
-use crate::commands::movers::file::input::Source;
 use crate::error::{CommandError, FailureKind};
 use crate::output::escape::harmless;
 use crate::output::json::{Json, json};
 use crate::output::text::Text;
 use crate::output::{Note, Report, Sink};
+use crate::question::{ask, can_ask};
 use crate::session::Session;
-use crate::shell::caution;
+use crate::source::Source;
 use crate::spec::{Command, FlagSpec, Mode, Parsed, Spec};
 use crate::words::quote;
 
-pub(super) const EDIT: Spec = Spec {
+pub(crate) const COMMANDS: &[Spec] = &[Spec {
     name: "edit",
     usage: "KEY [--file FILE]",
     summary: "change or create a value in your editor",
@@ -37,7 +37,7 @@ pub(super) const EDIT: Spec = Spec {
     writes: true,
     parse: Edit::parse,
     ..Spec::DEFAULT
-};
+}];
 
 /// An editor that ends sooner has most likely passed the file on to a window.
 const LEAST_EDITING_TIME: Duration = Duration::from_secs(1);
@@ -134,9 +134,8 @@ async fn revised(draft: &Draft, old: &[u8], start: &[u8]) -> Result<Bytes, Comma
         let value = with_end_of(old, draft.read().await?);
 
         let doubt = doubt(old, &value).or_else(|| doubt(start, &value));
-        let Some(doubt) = doubt.filter(|_| caution::can_ask()) else { return Ok(value) };
-        let answer =
-            caution::ask(&format!("{doubt}. Edit it again, store it, or cancel? [E/s/c] ")).unwrap_or_default();
+        let Some(doubt) = doubt.filter(|_| can_ask()) else { return Ok(value) };
+        let answer = ask(&format!("{doubt}. Edit it again, store it, or cancel? [E/s/c] ")).unwrap_or_default();
         match &*answer.trim().to_lowercase() {
             "s" | "store" => return Ok(value),
             // Ctrl-D gives no line end.

@@ -19,7 +19,7 @@ use crate::spec::{Command, FlagSpec, Mode, Parsed, Spec};
 use crate::words::quote;
 use crate::{hints, redis_data};
 
-pub(super) const GET: Spec = Spec {
+pub(crate) const COMMANDS: &[Spec] = &[Spec {
     name: "get",
     usage: "KEY [--rev R] [--full] [--raw] [--file FILE]",
     summary: "print a key's value",
@@ -34,7 +34,7 @@ pub(super) const GET: Spec = Spec {
     examples: &["get config/color", "get config/color --full", "get config/color --rev 12", "get image --raw"],
     parse: Get::parse,
     ..Spec::DEFAULT
-};
+}];
 
 const RAW_RUNS_ALONE: &str = "--raw prints no newline before the next result; run `raftctl get KEY --raw` on its own";
 

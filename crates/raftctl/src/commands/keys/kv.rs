@@ -9,13 +9,13 @@ use kv_store::MAX_VALUE_BYTES;
 use kv_store::ops::MAX_PUT_BYTES;
 
 use crate::arguments::{Arguments, lease_id, number, time_to_live};
-use crate::commands::movers::file::input::{Source, off_thread};
 use crate::error::{CommandError, FailureKind};
 use crate::output::json::{Json, joined, json};
 use crate::output::text::Text;
 use crate::output::{Report, Sink};
 use crate::server_texts::{Meaning, says};
 use crate::session::Session;
+use crate::source::{Source, off_thread};
 use crate::spec::{Command, FlagSpec, Mode, Parsed, Spec};
 use crate::words::printable;
 
@@ -23,36 +23,36 @@ pub(crate) const REVISION: FlagSpec = FlagSpec::valued("--rev", "R", "read at re
 const TTL: FlagSpec = FlagSpec::valued("--ttl", "TIME", "expire the key after TIME (500ms, 10s, 1h)");
 const LEASE: FlagSpec = FlagSpec::valued("--lease", "ID", "attach the key to an existing lease");
 
-pub(crate) const COMMANDS: &[Spec] = &[
-    Spec {
-        name: "set",
-        aliases: &["put"],
-        usage: "KEY VALUE [--if-absent] [--ttl TIME] [--lease ID] [--keep-lease]",
-        summary: "set the value of a key",
-        words: (1, 2),
-        flags: &[
-            FlagSpec::switch("--if-absent", "only if the key does not exist; exit code 1 if it does"),
-            TTL,
-            LEASE,
-            FlagSpec::switch("--keep-lease", "keep the key's lease or TTL; exit code 1 if the key does not exist"),
-            FlagSpec::valued("--file", "FILE", "instead of VALUE: the bytes of this file"),
-        ],
-        unlisted_flags: &[("--large", FlagSpec::switch("--large", ""))],
-        notes: "Without --ttl, --lease or --keep-lease, the key does not expire, even if it did before.\n\
+pub(crate) const COMMANDS: &[Spec] = &[Spec {
+    name: "set",
+    aliases: &["put"],
+    usage: "KEY VALUE [--if-absent] [--ttl TIME] [--lease ID] [--keep-lease]",
+    summary: "set the value of a key",
+    words: (1, 2),
+    flags: &[
+        FlagSpec::switch("--if-absent", "only if the key does not exist; exit code 1 if it does"),
+        TTL,
+        LEASE,
+        FlagSpec::switch("--keep-lease", "keep the key's lease or TTL; exit code 1 if the key does not exist"),
+        FlagSpec::valued("--file", "FILE", "instead of VALUE: the bytes of this file"),
+    ],
+    unlisted_flags: &[("--large", FlagSpec::switch("--large", ""))],
+    notes: "Without --ttl, --lease or --keep-lease, the key does not expire, even if it did before.\n\
                 The value `-` is read from standard input; put `--` before a literal dash.",
-        examples: &[
-            "set config/color green",
-            "set greeting 'hello world'",
-            "set config/dev --file dev.json",
-            "set job/7 taken --ttl 10s",
-            "set lock me --if-absent",
-            "set k -- -",
-        ],
-        writes: true,
-        parse: Set::parse,
-    },
-    super::get::GET,
-    super::edit::EDIT,
+    examples: &[
+        "set config/color green",
+        "set greeting 'hello world'",
+        "set config/dev --file dev.json",
+        "set job/7 taken --ttl 10s",
+        "set lock me --if-absent",
+        "set k -- -",
+    ],
+    writes: true,
+    parse: Set::parse,
+}];
+
+/// `help` lists these after the commands that a newcomer needs first.
+pub(crate) const UPDATES: &[Spec] = &[
     Spec {
         name: "touch",
         usage: "KEY [--ttl TIME] [--lease ID] [--no-lease]",

@@ -10,7 +10,6 @@ use kv_store::protocol::SnapshotRest;
 use raftd_syntax::progress::Progress;
 
 use super::file::backup_file::{open_backup, read_backup};
-use super::file::input::{Source, off_thread};
 use super::file::output::Output;
 use super::file::record::Record;
 use super::redis::{self, Direction};
@@ -25,6 +24,7 @@ use crate::output::{Report, Sink, units};
 use crate::part_file::PartFile;
 use crate::redis_data::{self, BackupCheck, Omitted};
 use crate::session::Session;
+use crate::source::{Source, off_thread};
 use crate::spec::{Command, FlagSpec, Mode, Parsed, Spec};
 
 const RUNS_ALONE: &str = "`export` writes to standard output, which carries the results here; pass --file FILE, or run `raftctl export` on its own";

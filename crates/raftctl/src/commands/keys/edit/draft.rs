@@ -11,8 +11,8 @@ use bytes::Bytes;
 
 use crate::commands::keys::kv::read_value;
 use crate::commands::keys::range::is_separator;
-use crate::commands::movers::file::input::Source;
 use crate::error::CommandError;
+use crate::source::Source;
 use crate::state_folder::state_folder;
 use crate::words::quote;
 

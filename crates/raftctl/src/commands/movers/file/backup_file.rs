@@ -8,8 +8,8 @@ use kv_store::protocol::{SnapshotReader, SnapshotRest};
 use kv_store::{Limits, SnapshotError, Stamp};
 use raftd_syntax::undo_file::{self, Removal};
 
-use super::input::Source;
 use crate::error::CommandError;
+use crate::source::Source;
 
 pub(crate) fn open_backup(source: &Source) -> Result<File, CommandError> {
     source.open(check_start).map_err(|error| source.error(error))

@@ -8,7 +8,6 @@ use kv_client::{Client, Keys, Op, Test};
 use raftd_syntax::progress::Progress;
 use tokio::sync::mpsc;
 
-use super::input::{Source, off_thread};
 use super::overlap::{Lookup, Overlap};
 use super::reader::{EXPECTED, Reader, is_filler};
 use super::record::{Lease, Record};
@@ -22,6 +21,7 @@ use crate::output::json::{Json, json};
 use crate::output::text::{Text, counted};
 use crate::output::{Report, Sink, units};
 use crate::session::Session;
+use crate::source::{Source, off_thread};
 use crate::spec::{Command, Mode, Parsed};
 use crate::text_input::decoded;
 use crate::words::printable;

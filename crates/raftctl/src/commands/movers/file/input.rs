@@ -3,38 +3,13 @@
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, IsTerminal, Read, Seek, Write};
-use std::os::unix::ffi::OsStrExt;
-use std::path::PathBuf;
 
 use flate2::read::MultiGzDecoder;
 use raftd_syntax::file_kinds;
 
-use crate::arguments;
-use crate::error::CommandError;
-use crate::words::printable;
-
-/// Where the bytes come from.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Source {
-    File(PathBuf),
-    StandardInput,
-}
+use crate::source::Source;
 
 impl Source {
-    pub(crate) fn file(name: &[u8]) -> Result<Self, String> {
-        arguments::path(name).map(Self::File)
-    }
-
-    /// An error about its contents.
-    pub(crate) fn error(&self, reason: impl std::fmt::Display) -> CommandError {
-        let name = if let Self::File(path) = self {
-            printable(path.as_os_str().as_bytes())
-        } else {
-            "standard input".to_owned()
-        };
-        CommandError::usage(format!("{name}: {reason}"))
-    }
-
     /// Opens it. `check_start` sees the first bytes, so that a pipe with something else is not copied to its end.
     pub(super) fn open(&self, check_start: impl FnOnce(&[u8]) -> Result<(), String>) -> io::Result<File> {
         let mut file = match self {
@@ -109,9 +84,4 @@ pub(crate) fn temporary() -> io::Result<File> {
 
 pub(crate) fn no_room(error: io::Error) -> io::Error {
     io::Error::other(format!("cannot copy it to a temporary file: {error}; TMPDIR says where that is"))
-}
-
-/// Runs work that blocks, so that Ctrl-C and the connections are served meanwhile.
-pub(crate) async fn off_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
-    tokio::task::spawn_blocking(work).await.expect("the work neither panics nor is it aborted")
 }

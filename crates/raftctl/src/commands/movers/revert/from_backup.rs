@@ -37,7 +37,6 @@ use self::store::StorePlan;
 use super::risks::{self, Risk};
 use super::{Omitted, SHOWN_STEPS, journal, locks};
 use crate::arguments::Arguments;
-use crate::commands::movers::file::input::{Source, off_thread};
 use crate::commands::movers::redis_client::endpoint::Endpoint;
 use crate::commands::movers::redis_client::tally::SharedTally;
 use crate::error::CommandError;
@@ -45,6 +44,7 @@ use crate::output::json::{Json, json};
 use crate::output::text::{Text, counted};
 use crate::output::{Form, Note, Report, Sink};
 use crate::session::Session;
+use crate::source::{Source, off_thread};
 use crate::spec::{Command, Mode, Proposal};
 
 #[derive(Clone, Debug)]

@@ -16,11 +16,11 @@ use redis_state::layout::{Head, Number, Region, full_name};
 use super::options::Options;
 use super::spool::{Records, Spool};
 use crate::commands::movers::file::backup_file::{open_for_revert, read_backup};
-use crate::commands::movers::file::input::Source;
 use crate::commands::movers::revert::steps::JOURNAL_PREFIX;
 use crate::error::CommandError;
 use crate::output::units;
 use crate::redis_data;
+use crate::source::Source;
 
 #[derive(Debug)]
 pub(super) struct Contents {

@@ -4,7 +4,7 @@ use kv_client::Keys;
 use redis_state::layout::DATABASES;
 
 use crate::arguments::{Arguments, time_to_live};
-use crate::commands::movers::file::input::Source;
+use crate::source::Source;
 
 /// An end of a list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
