@@ -5,7 +5,7 @@ use unicode_width::UnicodeWidthStr;
 use super::escape::escape_unless_json;
 use super::units;
 
-/// For a terminal that does not tell its width.
+/// For a terminal that does not report its width.
 const USUAL_WIDTH: usize = 80;
 const TAB_WIDTH: usize = 8;
 /// How much of a value is shown even beside a long key.
@@ -76,7 +76,7 @@ pub(crate) fn cut(text: &mut String, width: usize) {
     }
 }
 
-/// The columns of standard output, if that is a terminal which tells them.
+/// The columns of standard output, if it is a terminal that reports its size.
 pub(crate) fn terminal_width() -> Option<usize> {
     rustix::termios::tcgetwinsize(std::io::stdout()).ok().map(|size| size.ws_col.into()).filter(|width| *width > 0)
 }

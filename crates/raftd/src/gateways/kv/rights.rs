@@ -1,4 +1,4 @@
-//! Tells the data browser when its user's permissions have changed. This route is no API: it changes with the page.
+//! Lets the data browser detect changes of its user's permissions. This route is internal: it changes with the page.
 //!
 //! The page reloads what it shows when the store's revision changes, but granting or revoking a permission makes no revision.
 
