@@ -218,6 +218,21 @@ fn two_leaders_of_one_term_are_noticed_by_an_entry_that_is_on_disk_only() {
 /// The intact server has begun a term that the majority lacks, so its first hint names an entry that the leader does not have.
 #[test]
 fn two_leaders_of_one_term_are_noticed_after_a_second_hint() {
+    check_rejoins(&mut with_a_later_term_at_n1(), n(1));
+}
+
+/// After its start, only the last entry is in memory, and that is of the later term.
+#[test]
+fn two_leaders_of_one_term_are_noticed_although_the_whole_term_is_on_disk_only() {
+    let mut cluster = with_a_later_term_at_n1();
+
+    cluster.config.log_tail_bytes = 0;
+    cluster.log_place = LogPlace::Disk;
+    check_rejoins(&mut cluster, n(1));
+}
+
+/// Both histories have used one term. n1 is down, and has gone on to a term that the majority's history lacks.
+fn with_a_later_term_at_n1() -> Cluster {
     let mut cluster = Cluster::formed(3, 1);
     let all = cluster.ids();
     all.iter().for_each(|id| kill(&mut cluster, *id));
@@ -246,7 +261,7 @@ fn two_leaders_of_one_term_are_noticed_after_a_second_hint() {
         pass(&mut cluster, 1);
     }
 
-    check_rejoins(&mut cluster, n(1));
+    cluster
 }
 
 /// The first history has fewer entries of the term than the hint names, so its leader continues after its own last one.

@@ -21,7 +21,7 @@ pub(crate) struct ReplayedLog {
     needed: Option<LogIndex>,
     /// The last entry that was evicted for that limit.
     evicted: Option<LogPosition>,
-    /// The evicted entries that begin a term or are a configuration, and the first of all.
+    /// The evicted entries that begin or end a term or are a configuration, and the first of all.
     pub(crate) outline: Vec<Entry>,
     /// The segments, oldest first.
     pub(crate) segments: VecDeque<SegmentEntries>,
@@ -164,14 +164,15 @@ impl ReplayedLog {
     /// Evicts the oldest entries until at most `kept_bytes` or one entry are left.
     fn evict(&mut self, kept_bytes: usize) {
         let mut count = 0;
-        for entry in self.entries.split_last().map_or(&[][..], |(_, before)| before) {
+        for [entry, next] in self.entries.array_windows() {
             let is_needed = self.needed.is_some_and(|needed| entry.position.index >= needed);
             if self.size_bytes <= kept_bytes || is_needed {
                 break;
             }
             let before = self.evicted.replace(entry.position);
             let begins_term = before.is_none_or(|before| before.term < entry.position.term);
-            if begins_term || matches!(entry.payload, Payload::Configuration(_)) {
+            let ends_term = entry.position.term < next.position.term;
+            if begins_term || ends_term || matches!(entry.payload, Payload::Configuration(_)) {
                 self.outline.push(entry.clone());
             }
             (count, self.size_bytes) = (count + 1, self.size_bytes - entry.size_bytes());

@@ -104,7 +104,7 @@ impl<M: StateMachine, W> Replica<M, W> {
             succession: Succession::default(),
             health: Health::default(),
             rollback_check: RollbackCheck::default(),
-            fork_check: ForkCheck::default(),
+            fork_check: ForkCheck::new(&shared, outline.unwrap_or_default()),
             apply_budget: APPLY_BUDGET,
             stopwatch: None,
             slice_effort: MAX_EFFORT_PER_ITERATION,
@@ -120,7 +120,7 @@ impl<M: StateMachine, W> Replica<M, W> {
         self.slice_effort = settings.slice_effort.unwrap_or(self.slice_effort);
         self.priorities.own = settings.leader_priority;
         self.keep_log(storage.retention(), settings.kept_log_bytes);
-        self.fork_check = ForkCheck::restore(&self.shared, storage.notices());
+        self.fork_check.restore(&self.shared, storage.notices());
 
         if let Some((Formed { raft, .. }, disk)) = self.shared.formed.as_mut().zip(storage.voted_disk()) {
             raft.restore_voted_disk(disk);

@@ -10,6 +10,8 @@
 //! differ. So if nothing shows that a leader has been through a term together with this server, the server has it resend an entry
 //! of that term, and compares.
 
+use std::collections::BTreeMap;
+
 use raft_core::{AppendResult, Body, ClusterTime, Entry, Log, LogIndex, LogPosition, Message, Raft, Term};
 use raft_net::Announcement;
 use raft_storage::internal::Notices;
@@ -24,6 +26,8 @@ pub(in crate::replica) struct ForkCheck {
     restored_commit: LogIndex,
     /// The term of the last entry at the start.
     restored_term: Term,
+    /// The stamps of the entries that ended a term at the start. They must be compared even if they are on disk only.
+    restored_ends: BTreeMap<LogPosition, ClusterTime>,
     /// The latest term of which a peer has seen this disk store entries; `None` before the first handshake.
     remembered_term: Option<Term>,
     /// The latest term whose leader has found where the two logs agree.
@@ -34,16 +38,25 @@ pub(in crate::replica) struct ForkCheck {
 }
 
 impl ForkCheck {
+    /// Notes the log at the start. `outline` stands for its evicted entries.
+    pub(in crate::replica) fn new(shared: &Shared, outline: &[Entry]) -> Self {
+        let Some(log) = shared.raft().map(Raft::log) else { return Self::default() };
+
+        let outlined = |end| outline.get(outline.binary_search_by_key(&end, |entry| entry.position).ok()?);
+        let ends = log.terms().filter_map(|(_, end)| log.entry(end.index).or_else(|| outlined(end)));
+        let restored_ends = ends.map(|entry| (entry.position, entry.stamp)).collect();
+
+        Self { restored_term: log.last_position().term, restored_ends, ..Self::default() }
+    }
+
     /// Takes what the storage has recorded. A record whose entry the log lacks says nothing about this log.
-    pub(in crate::replica) fn restore(shared: &Shared, notices: Notices) -> Self {
+    pub(in crate::replica) fn restore(&mut self, shared: &Shared, notices: Notices) {
         let recorded = notices.committed();
         let is_in_log = shared.raft().is_some_and(|raft| raft.log().position(recorded.index) == Some(recorded));
 
-        let committed = if is_in_log { recorded.index } else { LogIndex(0) };
-        let restored_commit = committed.max(shared.raft().map(Raft::commit_index).unwrap_or_default());
-        let restored_term = shared.raft().map(|raft| raft.log().last_position().term).unwrap_or_default();
-
-        Self { committed, restored_commit, restored_term, notices, ..Self::default() }
+        self.committed = if is_in_log { recorded.index } else { LogIndex(0) };
+        self.restored_commit = self.committed.max(shared.raft().map(Raft::commit_index).unwrap_or_default());
+        self.notices = notices;
     }
 
     /// A peer that remembers a term has run ever since, so it was not rolled back to an earlier one.
@@ -114,7 +127,7 @@ impl ForkCheck {
             agreed.term < term && agreed == log.last_position() && stored_by_leader() < agreed.term
         };
 
-        let can_compare = stamp_at(log, agreed).is_some();
+        let can_compare = self.stamp_at(log, agreed).is_some();
         let hint = log.position(agreed.index.previous()).filter(|_| is_in_doubt && can_compare)?;
         Some(Message { term, body: Body::AppendEntriesReply(AppendResult::Mismatch { prev, hint }) })
     }
@@ -179,7 +192,8 @@ impl ForkCheck {
 
         if let Body::AppendEntries { prev, entries, .. } = body {
             let mut overlapping = entries.iter().take_while(|entry| entry.position.index <= log.last_index());
-            let check_entry = |entry: &Entry| check(entry.position).or(differs(log, entry).then_some(entry.position));
+            let check_entry =
+                |entry: &Entry| check(entry.position).or(self.differs(log, entry).then_some(entry.position));
             check(*prev).or_else(|| overlapping.find_map(check_entry))
         } else if let Body::InstallSnapshot { last, .. } = body {
             check(*last)
@@ -193,6 +207,24 @@ impl ForkCheck {
             None
         }
     }
+
+    /// Whether the log has another entry at the same position. Two leaders of one term hardly stamp the same nanosecond.
+    fn differs(&self, log: &Log, entry: &Entry) -> bool {
+        self.stamp_at(log, entry.position).is_some_and(|own| own != entry.stamp)
+    }
+
+    /// The stamp of the log's entry at `position`. Of the entries that are on disk only, it is known for the ends of terms.
+    fn stamp_at(&self, log: &Log, position: LogPosition) -> Option<ClusterTime> {
+        log.position(position.index).filter(|own| *own == position)?;
+
+        if !log.is_evicted(position.index) {
+            log.entry(position.index).map(|entry| entry.stamp)
+        } else if position == log.last_position() {
+            Some(log.last_stamp())
+        } else {
+            self.restored_ends.get(&position).copied()
+        }
+    }
 }
 
 /// Whether no log can have both `position` and the entries of `log` up to `committed`. Terms never fall within a log.
@@ -204,19 +236,4 @@ fn contradicts(log: &Log, committed: LogIndex, position: LogPosition) -> bool {
     } else {
         log.position(committed).is_some_and(|own| position.term < own.term)
     }
-}
-
-/// Whether the log has another entry at the same position. Two leaders of one term hardly stamp the same nanosecond.
-fn differs(log: &Log, entry: &Entry) -> bool {
-    stamp_at(log, entry.position).is_some_and(|own| own != entry.stamp)
-}
-
-/// The stamp of the log's entry at `position`. Of the entries that are on disk only, the log knows that of its last one.
-fn stamp_at(log: &Log, position: LogPosition) -> Option<ClusterTime> {
-    if position == log.last_position() && log.is_evicted(position.index) {
-        return Some(log.last_stamp());
-    }
-
-    let entry = log.entry(position.index).filter(|entry| entry.position == position)?;
-    Some(entry.stamp)
 }
