@@ -19,7 +19,7 @@ const MAX_PART_BYTES: usize = 512 << 10;
 /// A part ends once it has this effort, so that applying it takes a few milliseconds.
 const MAX_PART_EFFORT: usize = 2_048;
 
-/// The writer's map after some of its parts that are not applied yet, with the number of the part. Each batch ends with one.
+/// The writer's map after each of its batches that is not applied yet, with the number of the batch's last part.
 pub(crate) type Versions = Mutex<VecDeque<(u64, Tree)>>;
 
 /// The map as the writer of an epoch sees it: with the changes that are not committed yet.
@@ -33,7 +33,7 @@ pub struct Draft {
     /// Those of the open batch.
     changes: Vec<u8>,
     /// Where its parts end, unless their size ends them first.
-    cuts: Vec<Cut>,
+    cuts: Vec<usize>,
     /// The cuts at which the log gets a new batch. The writer still treats them all as one.
     splits: Vec<usize>,
     /// How many pairs were deleted in this epoch.
@@ -48,15 +48,6 @@ pub struct Draft {
     /// Those of earlier epochs, and of the sealed batches.
     notes: Notes,
     leaves_notes: bool,
-}
-
-/// The end of a part.
-#[derive(Debug)]
-struct Cut {
-    /// The size of the changes before it.
-    at: usize,
-    /// The map with those changes, if the writer has had it at that moment.
-    tree: Option<Tree>,
 }
 
 /// A moment in the open batch of a [`Draft`].
@@ -141,8 +132,6 @@ impl Draft {
 
     /// Stores a pair. Returns whether the key is new.
     pub fn put(&mut self, key: &[u8], value: &[u8]) -> bool {
-        self.cut_if_due();
-
         let (mut change, mut is_new, mut effort) = (Change::Put { key, value }, true, effort_of(key, value));
         self.tree.put(key, value, |old| {
             (change, is_new, effort) = (Change::between(key, old, value), false, effort + effort_of(key, old) - 1);
@@ -155,10 +144,7 @@ impl Draft {
     /// Deletes a pair. Returns whether there was one.
     pub fn delete(&mut self, key: &[u8]) -> bool {
         let (rank, Some(value)) = self.tree.find(key) else { return false };
-        let effort = effort_of(key, value);
-
-        self.cut_if_due();
-        self.record(Change::Delete { key, count: 1 }, effort);
+        self.record(Change::Delete { key, count: 1 }, effort_of(key, value));
         self.remove(rank..rank + 1);
         true
     }
@@ -168,7 +154,6 @@ impl Draft {
         ranks.end = ranks.end.min(self.tree.len());
         let Some(key) = self.tree.pairs(ranks.clone()).next().map(|(first, _)| first.to_vec()) else { return };
 
-        self.cut_if_due();
         let (count, effort) = (ranks.len(), self.remove(ranks));
         self.record(Change::Delete { key: &key, count }, effort);
     }
@@ -181,14 +166,14 @@ impl Draft {
     }
 
     fn record(&mut self, change: Change<'_>, effort: usize) {
+        self.cut_if_due();
         change.encode(&mut self.changes);
         self.effort += effort;
     }
 
-    /// To be called before a change, while the map has exactly the recorded ones.
     fn cut_if_due(&mut self) {
         if self.effort >= MAX_PART_EFFORT {
-            self.cuts.push(Cut { at: self.changes.len(), tree: Some(self.tree.clone()) });
+            self.cuts.push(self.changes.len());
             self.effort = 0;
         }
     }
@@ -232,15 +217,15 @@ impl Draft {
         self.cuts
             .iter_mut()
             .skip(mark.cuts)
-            .for_each(|cut| cut.at += if cut.at > start { labels.len() } else { split - start });
+            .for_each(|cut| *cut += if *cut > start { labels.len() } else { split - start });
         self.changes.splice(start..start, labels);
         if start > 0 {
-            self.cuts.insert(mark.cuts, Cut { at: split, tree: None });
+            self.cuts.insert(mark.cuts, split);
             self.splits.push(split);
         }
 
         self.promise_note();
-        self.cuts.push(Cut { at: self.changes.len(), tree: None });
+        self.cuts.push(self.changes.len());
         self.splits.push(self.changes.len());
         self.label.clear();
         self.effort = 0;
@@ -297,38 +282,29 @@ impl Draft {
 
     /// Ends the open batch, and returns its entries: none if it has no changes.
     pub fn seal(&mut self) -> Vec<Bytes> {
-        if self.changes.is_empty() {
-            return Vec::new();
-        }
-
-        // An earlier cut at the end would take the last part, and with it the place of the map.
-        self.cuts.retain(|cut| cut.at < self.changes.len());
-        self.cuts.push(Cut { at: self.changes.len(), tree: Some(self.tree.clone()) });
-
-        let (mut entries, mut versions) = (Vec::new(), Vec::new());
+        let mut entries = Vec::new();
         let mut start = 0;
         let mut is_first = true;
-        for Cut { at, mut tree } in self.cuts.drain(..) {
-            for changes in self.changes.get(start..at).unwrap_or_default().chunks(MAX_PART_BYTES) {
+        for cut in self.cuts.drain(..).chain([self.changes.len()]) {
+            for changes in self.changes.get(start..cut).unwrap_or_default().chunks(MAX_PART_BYTES) {
                 start += changes.len();
                 self.sealed.parts += 1;
                 let Progress { epoch, parts: number } = self.sealed;
                 let is_last = start == self.changes.len() || self.splits.contains(&start);
-
                 entries.push(Entry::Part(Part { epoch, number, is_first, is_last, changes }).encode());
-                versions.extend(tree.take_if(|_| start == at).map(|tree| (number, tree)));
                 is_first = is_last;
             }
         }
-
-        self.label.clear();
-        self.splits.clear();
-        self.changes.clear();
-        self.changes.shrink_to(MAX_PART_BYTES);
-        (self.base, self.effort) = (self.tree.clone(), 0);
-
-        if let Some(shared) = self.versions.upgrade() {
-            shared.lock().unwrap_or_else(PoisonError::into_inner).extend(versions);
+        if !entries.is_empty() {
+            self.label.clear();
+            self.splits.clear();
+            self.changes.clear();
+            self.changes.shrink_to(MAX_PART_BYTES);
+            (self.base, self.effort) = (self.tree.clone(), 0);
+            if let Some(versions) = self.versions.upgrade() {
+                let version = (self.sealed.parts, self.tree.clone());
+                versions.lock().unwrap_or_else(PoisonError::into_inner).push_back(version);
+            }
         }
         entries
     }

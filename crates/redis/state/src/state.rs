@@ -77,13 +77,6 @@ impl Unfinished {
         self.rest.drain(..self.rest.len() - rest.len());
         effort
     }
-
-    /// Takes the next part together with the map that results from it. It ends with a whole change.
-    fn add_applied(&mut self, changes: Bytes, tree: Tree, garbage: &mut Garbage) {
-        self.rest.clear();
-        self.parts.push(changes);
-        garbage.add(std::mem::replace(&mut self.tree, tree));
-    }
 }
 
 impl State {
@@ -193,13 +186,8 @@ impl State {
     fn apply_part(&mut self, entry: &Bytes, part: &Part<'_>) -> usize {
         // The writer's node takes the writer's map. If it applied the changes, the two maps would soon share no memory.
         if let Some(tree) = self.take_version(part.number) {
-            if part.is_last {
-                self.discard_unfinished();
-                self.replace_tree(tree);
-            } else {
-                let unfinished = self.unfinished.get_or_insert_with(|| Unfinished::of(&self.tree));
-                unfinished.add_applied(entry.slice_ref(part.changes), tree, &mut self.garbage);
-            }
+            self.discard_unfinished();
+            self.replace_tree(tree);
             return part.changes.len() / 64;
         }
         if part.is_last && self.unfinished.is_none() {
@@ -213,9 +201,9 @@ impl State {
         effort
     }
 
-    fn take_version(&self, part: u64) -> Option<Tree> {
+    fn take_version(&self, last_part: u64) -> Option<Tree> {
         let mut versions = self.versions.lock().unwrap_or_else(PoisonError::into_inner);
-        versions.pop_front_if(|(number, _)| *number == part).map(|(_, tree)| tree)
+        versions.pop_front_if(|(number, _)| *number == last_part).map(|(_, tree)| tree)
     }
 
     fn replace_tree(&mut self, tree: Tree) {

@@ -246,38 +246,6 @@ fn the_writers_node_shares_its_memory_with_the_writer() {
 }
 
 #[test]
-fn the_writers_node_applies_no_part_of_a_large_batch_and_has_the_hashes_of_a_follower() {
-    let (mut leader, mut follower, mut draft) = begin();
-    (0..9_000_u32).for_each(|number| _ = draft.put(&number.to_be_bytes(), b""));
-    (0..3_000_u32).for_each(|number| _ = draft.delete(&number.to_be_bytes()));
-    (0..3_000).for_each(|_| draft.delete_ranks(0..1));
-
-    let entries = draft.seal();
-    assert!(entries.len() > 5);
-    for entry in &entries {
-        assert_eq!(leader.apply(entry), follower.apply(entry));
-        assert_eq!((leader.hash(), blocks(&leader, 5_000)), (follower.hash(), blocks(&follower, 5_000)));
-        assert!(leader.last_effort() < follower.last_effort() / 2);
-    }
-}
-
-/// A long value is cut in its middle, where the writer has had no map.
-#[test]
-fn the_writers_node_continues_from_a_map_of_the_writer() {
-    let (mut leader, mut follower, mut draft) = begin();
-    for round in 0..3_u32 {
-        (0..2_500_u32).for_each(|number| _ = draft.put(&(number * 3 + round).to_be_bytes(), b""));
-        draft.put(b"long", &vec![round as u8; 1 << 20]);
-    }
-
-    for entry in &draft.seal() {
-        assert_eq!(leader.apply(entry), follower.apply(entry));
-        assert_eq!(leader.hash(), follower.hash());
-    }
-    assert_eq!(contents(leader.tree()), contents(follower.tree()));
-}
-
-#[test]
 fn a_state_without_an_epoch_has_no_hash_and_no_snapshot() {
     assert_eq!((State::default().hash(), blocks(&State::default(), 1).len()), (0, 0));
 }
