@@ -185,6 +185,7 @@ impl State {
     /// Returns the effort.
     fn apply_part(&mut self, entry: &Bytes, part: &Part<'_>) -> usize {
         // The writer's node takes the writer's map. If it applied the changes, the two maps would soon share no memory.
+        // It does so only with a last part: a map for each earlier one would pin its own copies of the leaves that have changed.
         if let Some(tree) = self.take_version(part.number) {
             self.discard_unfinished();
             self.replace_tree(tree);
