@@ -41,13 +41,15 @@ impl World {
     }
 
     /// Notes that entries for `follower`, or its acknowledgement, were lost. One follower may lag without holding up a commit.
-    /// If a second one does, the commit may have to wait for the next heartbeat.
+    /// If a second one does, the commit may have to wait until the leader asks again: at the first heartbeat after an
+    /// election timeout.
     pub(super) fn note_loss(&mut self, follower: usize) {
         let heartbeat = self.scenario.settings.heartbeat_ms * MILLIS;
+        let resent_after = self.scenario.settings.election_timeout_ms * MILLIS + heartbeat;
         let earlier = self.checkers.last_loss.replace((follower, self.now));
 
         if earlier.is_some_and(|(other, at)| other != follower && self.now <= at + heartbeat) {
-            self.checkers.slowdowns.note(self.now..self.now + heartbeat);
+            self.checkers.slowdowns.note(self.now..self.now + resent_after);
         }
     }
 
