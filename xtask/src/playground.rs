@@ -1,5 +1,8 @@
 //! `cargo xtask playground`: builds one file with the live view, a cluster in WebAssembly, the recordings of three mutants,
 //! and excerpts of `raft-core`.
+//!
+//! The file is committed, so that readers need no compiler. The mutants are recordings, because a switch in `raft-core` would
+//! put their bugs into every server, and a module for each would triple the size of the file.
 
 mod excerpts;
 

@@ -2,6 +2,8 @@
 //!
 //! `raft-core` decides and does no I/O: it turns each input into effects. This file is the loop that feeds it inputs and
 //! executes its effects. Read it first, then `requests`, `clients`, `disk` and `snapshots`.
+//!
+//! It does not use `raft-node`, which is too large to be a reader's first program.
 
 mod arguments;
 mod clients;

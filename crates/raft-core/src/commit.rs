@@ -1,8 +1,8 @@
 //! Commitment on the leader (§3.5, §3.6.2): once a majority has an entry of the leader's own term on disk, it is
 //! committed, and all earlier entries with it.
 //!
-//! Followers learn the commit index from the next AppendEntries or heartbeat. A leader that has nothing else to send
-//! announces it, so that their watches and reads do not wait for a heartbeat.
+//! Followers learn the commit index from the next AppendEntries or heartbeat, which saves two messages per write and follower.
+//! A leader that has nothing else to send announces it, so that their watches and reads do not wait for a heartbeat.
 
 use alloc::vec::Vec;
 

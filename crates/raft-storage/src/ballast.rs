@@ -5,6 +5,9 @@
 //! ballast fits again, the disk counts as full and no new requests are accepted.
 //!
 //! The file is never read, so it has no format, checksum or temporary name.
+//!
+//! Other write errors stop the server. A lack of space must not: it is common, it tends to hit all servers at once, and a
+//! server that had stopped could not start again, because recovery has to write.
 
 use crate::disk::{Disk, DiskFile};
 use crate::error::{WriteError, cannot_write, is_lack_of_space};

@@ -2,6 +2,9 @@
 //!
 //! Equal actions give equal events. It makes no difference how a wait is divided, or how often a [`Report`] is taken.
 //!
+//! A model of Raft in JavaScript would be a second implementation, and would show nothing about this one. A cluster cannot be
+//! copied, so the page goes back in time by running the actions again.
+//!
 //! | file | decides |
 //! |---|---|
 //! | `action` | how actions are written |

@@ -1,4 +1,4 @@
-//! The files of `etcdctl snapshot save`: a database of bbolt with etcd's buckets, followed by its SHA-256 (ADR 0047).
+//! The files of `etcdctl snapshot save`: a database of bbolt with etcd's buckets, followed by its SHA-256.
 //!
 //! | file | content |
 //! |---|---|

@@ -1,4 +1,8 @@
-//! Keys and leases that come from another store, and keep their metadata (ADR 0048). A stable wire and disk format.
+//! Keys and leases that come from another store, and keep their metadata. A stable wire and disk format.
+//!
+//! Clients keep revisions across a move, but the history relies on each change having the revision at which it was applied. So
+//! an imported key also has an *origin*, its revision at the source, until its next write. Reads, comparisons and the state
+//! hash use the origin, while events and everything that orders versions use the real revision.
 
 use std::collections::BTreeMap;
 

@@ -4,6 +4,9 @@
 //! are also the only way to renew, revoke and list leases. The rest of the server does not know them; a test of the workspace
 //! lists the files that may.
 //!
+//! Commands keep their own executor. If they were converted to operations, replayed logs and clusters of two releases would
+//! diverge: the first operation moves an empty store to revision 1, and changes the version of snapshots.
+//!
 //! | file | content |
 //! |---|---|
 //! | `command`, `transaction`, `query`, `watch`, `outcome`, `builders` | the types |

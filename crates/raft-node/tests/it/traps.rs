@@ -221,7 +221,7 @@ async fn a_wrong_upgrade_can_be_rolled_back_although_it_set_the_snapshot_aside()
     }
 }
 
-/// An interrupted write of a part of a block may destroy the rest of it (ADR 0029).
+/// An interrupted write of a part of a block may destroy the rest of it.
 #[test]
 fn batches_share_no_block_at_feature_level_0() {
     let mut cluster = Cluster::stopped(1, 1);

@@ -33,7 +33,7 @@
 //! # Why batches share no sector
 //! Recovery tells a torn write from corruption by whole sectors of filler. If batches shared a sector, a write would
 //! rewrite the end of a durable batch, and a tear there would look like corruption of acknowledged data. The price is
-//! half a sector per batch on average. ADR 0029 covers disks with larger blocks.
+//! half a sector per batch on average. `segment` covers disks with larger blocks.
 //!
 //! A torn batch is discarded as a whole: none of it was acknowledged, and the protocol never wrote half a batch.
 //!

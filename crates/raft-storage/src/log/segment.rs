@@ -20,7 +20,8 @@
 //! is missing, truncated or of another log.
 //!
 //! Many disks have physical blocks of 4 KiB but accept writes of 512 bytes, by rewriting the whole block. If that is
-//! interrupted, the rest of the block may be lost. On such disks no two batches share a block.
+//! interrupted, the rest of the block may be lost. On such disks no two batches share a block. Disks with real
+//! 512-byte sectors do not get this alignment, because single writes would take eight times as much log.
 
 use std::collections::BTreeSet;
 

@@ -3,6 +3,8 @@
 //! A client that keeps reading gets all that is committed for it. So the executor makes room by slowing down what would need more,
 //! and closes only clients that hold memory and do not go on. All limits are shares of [`Settings::buffer_bytes`].
 //!
+//! A reply can be the only copy of its data, as after `LPOP`. Every limit therefore acts before the commit.
+//!
 //! | memory for | is short at | then |
 //! |---|---|---|
 //! | replies | a half | requests with large replies are postponed |

@@ -1,6 +1,10 @@
 //! Maintenance of the store, proposed by the leader: compaction, expiry of leases, the quota.
 //!
 //! Owns when the store is checked. Does not own what is due ([`kv_store::KvStore::due_maintenance_within`]).
+//!
+//! Maintenance must happen at the same entry on all replicas, but when it is due depends on clocks and settings, which differ
+//! between servers. So the leader decides by its own, and proposes a command without a session. The effect of that command
+//! depends only on its stamp and the state, so a lost or repeated one is harmless.
 
 use std::time::Duration;
 

@@ -1,4 +1,8 @@
-//! The build of the programs that are shipped: once with counters, and after a training again with what those have counted (ADR 0068).
+//! The build of the programs that are shipped: once with counters, and after a training again with what those have counted.
+//!
+//! A request's time is spread over hundreds of small functions, so profile-guided optimisation gains more than tuning them one
+//! by one. The profile is not in the repository, because it fits only one compiler and platform, and a changed function
+//! silently loses its part. The price is twice the build time, and two builds that differ in their bytes.
 
 use std::ffi::OsString;
 use std::fs;

@@ -4,7 +4,7 @@
 //!
 //! | what | ours | the crate `raft` | so that they can be compared |
 //! |---|---|---|---|
-//! | when followers learn what is committed | with the leader's next message (ADR 0005) | at once | a follower's commit index may be behind theirs until the leader's next heartbeats |
+//! | when followers learn what is committed | with the leader's next message | at once | a follower's commit index may be behind theirs until the leader's next heartbeats |
 //! | a poll from one term below | refused: the term is stale; the candidate catches up first (§9.6) | granted, if the voter has not voted in its term | the candidate is told the term, in both |
 //! | a poll refused by a voter of an earlier term | counts as refused: answers are told by the poll's number | is dropped for its term | it is delivered with the candidate's term |
 //! | a leader of an earlier term that makes itself heard | asks those it has not heard of for their logs with the same heartbeats | once they have answered | it is told the later term first, in both |

@@ -1,4 +1,7 @@
 //! The thread that works on the snapshots' files (§5). A large file takes seconds, and no request waits for it.
+//!
+//! On the log's thread, syncing such a file would block writes. Both threads still share one file system, so a snapshot is
+//! synced in small steps that do not delay the log's syncs.
 
 use std::io;
 use std::sync::mpsc::{SyncSender, sync_channel};

@@ -2,6 +2,9 @@
 //!
 //! It compares two revisions twice: once to show what it will do, and once to do it. So it needs little memory for any number
 //! of keys. Each write is conditional on the key's state at the second of those revisions, the one that the user has seen.
+//!
+//! It is an ordinary client. A command in the log would be atomic at any size, but it would need a feature level, and the user
+//! could not see its plan first.
 
 mod from_backup;
 mod journal;

@@ -3,6 +3,9 @@
 //! A page pairs that clock with cluster time, which never jumps. Their difference, the *offset*, is constant within a term, and
 //! grows between terms by the time without a leader. Two readings that break this rule contradict each other. A few readings that
 //! contradict many before and after them are outvoted. Any other contradiction leaves an entry with an earliest and a latest time.
+//!
+//! Indices order the archive, and this clock only labels it. A monotonic clock would not help: it would keep a wrong time from
+//! the archiver's boot forever.
 
 use std::collections::BTreeMap;
 

@@ -2,6 +2,9 @@
 //!
 //! A clone has the cluster's ID, and continues its log as a restarted cluster would. But from then on the two give each index
 //! another stamp. So it suffices to compare the objects at the few indices where a chain of them ends.
+//!
+//! A lock in the storage would keep a clone out, but it would need conditional writes and a clock, and forbid a second
+//! archiver.
 
 use std::collections::{BTreeMap, BTreeSet};
 

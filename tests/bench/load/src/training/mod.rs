@@ -1,4 +1,4 @@
-//! The load from which the compiler learns which code is hot (ADR 0068).
+//! The load from which the compiler learns which code is hot.
 //!
 //! It has fixed numbers of requests, so that a slow machine records about the same profile as a fast one. Its keys and sizes differ from
 //! those of the benchmark, which would otherwise measure how well the programs know it.

@@ -1,6 +1,9 @@
 //! How far a revert has come in the store, so that a repeated command does not bring back what workers have consumed since.
 //!
 //! Keys are written in ascending order, and each transaction stores its last key in the journal.
+//!
+//! The journal is a key in the cluster, because a local file could not record whether the last transaction was applied. A
+//! transaction applies only if the journal is unchanged, which stops both a delayed attempt and a second operator.
 
 use bytes::Bytes;
 use kv_client::{Client, Compare, Consistency, ErrorKind, Keys, Op, Revision, Txn};

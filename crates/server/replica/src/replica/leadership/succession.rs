@@ -1,10 +1,13 @@
-//! Leadership goes to a member that can answer (ADR 0071).
+//! Leadership goes to a member that can answer.
 //!
 //! Elections look only at logs, which is right for safety. But a leader also needs its state machine. So a member whose
 //! state is missing or behind reports that to the others, for as long as it lasts. The protocol weighs these reports
 //! whenever it chooses a transfer target.
 //!
 //! A leader that cannot answer transfers leadership if another member can. If all are equally slow, it stays.
+//!
+//! The reports do not affect votes, because withholding a vote could leave the only complete log without a majority. An
+//! election can therefore still choose an unfit member, which then transfers leadership.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

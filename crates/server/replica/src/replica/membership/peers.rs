@@ -4,6 +4,8 @@
 //! A server also receives messages from servers that its configuration does not name: a member of a later configuration
 //! requests its vote (§4.1), a joining node requests to join. They must get responses, which travel on this
 //! server's own links. So every server introduces itself on its links with its address.
+//!
+//! An introduction lasts as long as its connection. An address in every message would be a permanent cost for a rare case.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
