@@ -22,7 +22,8 @@ const HELP: Spec = Spec {
     name: "help",
     usage: "[COMMAND]",
     summary: "list the commands, or explain one",
-    words: (0, 1),
+    // The help of a command covers its subcommands, so `help member add` ignores its last word.
+    words: (0, 2),
     examples: &["help", "help scan"],
     parse: Help::parse,
     ..Spec::DEFAULT

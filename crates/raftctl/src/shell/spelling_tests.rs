@@ -49,6 +49,7 @@ fn a_command_explains_itself() {
     for line in ["get --help", "get k -h", "get --help --raw a b c"] {
         parses(line, &Help { topic: Some("get".to_owned()) });
     }
+    parses("help import etcd", &Help { topic: Some("import".to_owned()) });
     assert_eq!(parse("scan --from --help").downcast::<Scan>().unwrap().from, Some(b"--help".into()));
 }
 
