@@ -14,6 +14,9 @@
 //!
 //! Both allocators return free memory when writes pause or memory is short. mimalloc collects only the calling thread's
 //! pages, so the event loop has to call it too.
+//!
+//! Under writes, mimalloc keeps about a twentieth of the memory for reuse. `MIMALLOC_ARENA_PURGE_IMMEDIATE_SIZE=4096` would return
+//! that at once, but writes of 16 KB then take half as much CPU time again.
 #![expect(unsafe_code, reason = "the trait is unsafe; each call is passed on")]
 
 use std::alloc::{GlobalAlloc, Layout, System};

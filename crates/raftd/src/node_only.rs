@@ -9,6 +9,10 @@ use crate::server::{Database, start_node};
 /// Starts only the node of a server in this process. It serves peers and `kv-client` over plain TCP, and has no TLS,
 /// HTTP or etcd API. This blocks until the node has recovered and listens.
 ///
+/// Requests through the handle, such as `Handle::read`, bypass users and roles. Writes are the exception, because the store checks
+/// their permissions when it applies them, and an envelope that is passed to `Handle::propose` counts as anonymous. While users are
+/// enabled, propose `kv_store::auth::Identity::OWNER.attribute(&envelope)` instead.
+///
 /// Prefer [`Server`](crate::Server), which serves everything that the binary does.
 ///
 /// # Errors

@@ -1,4 +1,4 @@
-//! The limits. docs/reference/limits.md states them for users.
+//! The limits. docs/reference/limits.md states those that users can act on.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;

@@ -5,7 +5,7 @@
 //! the simulator are the others.
 //!
 //! **Invariant:** nothing here opens a socket or a file, starts a thread, reads a clock or draws a random number. `clippy.toml` bans
-//! those calls, so a run depends only on its events and its seed.
+//! those calls, so a run depends only on its events, its seed and the driver's stopwatch, which can end an iteration early.
 //!
 //! | module | responsible for |
 //! |---|---|

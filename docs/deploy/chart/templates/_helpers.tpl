@@ -3,6 +3,7 @@
 0.1.3 lacked.
 */}}
 
+{{/* The usual `RELEASE-raftd` for new releases would need a lookup, so a rendered manifest of an old one would lose its volumes. */}}
 {{- define "raftd.name" -}}
 {{- $name := .Values.fullnameOverride | default (list .Release.Name .Values.nameOverride | compact | join "-") }}
 {{- /* It names a Service, and with 14 more characters a Job. */}}

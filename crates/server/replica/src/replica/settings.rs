@@ -33,7 +33,7 @@ pub struct Settings {
     pub slice_effort: Option<usize>,
     /// Whether the driver encodes and hashes the app of a typed machine, as jobs. Otherwise the server does it at once.
     pub lends_apps: bool,
-    /// Ends an iteration whose commands take long. A simulation has none, as its commands take no time.
+    /// Ends an iteration whose commands take long. A simulation has one only if it pretends that commands are slow.
     pub stopwatch: Option<fn() -> std::time::Instant>,
     /// The Unix time of instant 0. With it the server records its first seconds, so that an open page sees it return.
     pub unix_origin: Option<Duration>,
