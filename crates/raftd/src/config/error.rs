@@ -52,7 +52,7 @@ pub enum ConfigError {
     /// Any host could act as a peer.
     #[error(
         "anyone who can reach {listen} could act as a peer, and read and write everything; create certificates with \
-         `raftd init`, or on a private network set --insecure"
+         `raftd init`, or on a private network set --insecure (RAFTD_INSECURE=true)"
     )]
     OpenToPeers {
         /// The address for peers.

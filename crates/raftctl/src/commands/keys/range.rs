@@ -137,7 +137,9 @@ pub(crate) fn with_named_start(keys: Keys) -> Result<Keys, String> {
     }
     Err(match keys.end() {
         None => "an empty prefix or start matches every key; write --all if you mean that".to_owned(),
-        Some(_) => "the start of the range is empty; name its first key".to_owned(),
+        Some(_) => {
+            r"the start of the range is empty; name its first key (in a script, $'\x00' is the lowest)".to_owned()
+        }
     })
 }
 
