@@ -51,7 +51,7 @@ fn every_entry_is_read_back_in_any_order_and_none_that_was_replaced() {
 
 #[test]
 fn a_start_keeps_the_last_entries_and_an_outline_of_each_term_before_them() {
-    let mut outlines = 0;
+    let (mut outlines, mut ends) = (0, 0);
     for (seed, max_bytes) in (0..20).flat_map(|seed| [(seed, 0), (seed, 3_000)]) {
         let disk = MemDisk::new();
         let log = write_log(&mut open(&disk, seed), seed);
@@ -59,17 +59,22 @@ fn a_start_keeps_the_last_entries_and_an_outline_of_each_term_before_them() {
             Storage::open_keeping(disk, small_segments(99, 8 << 10), Some(max_bytes)).unwrap();
         let mut evicted = log.strip_suffix(&*recovered.entries).unwrap().to_vec();
         assert_eq!(recovered.entries.is_empty(), log.is_empty(), "the last entry is loaded, for its stamp");
-        assert!(outline.iter().all(|entry| evicted.contains(entry)), "seed {seed}");
-        for of_term in outline.chunk_by(|first, next| first.position.term == next.position.term) {
-            assert!(of_term.len() <= 2, "seed {seed}");
-        }
 
-        evicted.dedup_by_key(|entry| entry.position.term);
-        assert!(evicted.iter().all(|first| outline.contains(first)), "seed {seed}");
+        // An entry that has become the last of its term by a truncation may have been dropped before.
+        let terms = log.chunk_by(|first, next| first.position.term == next.position.term);
+        let known_ends = Vec::from_iter(terms.filter_map(<[Entry]>::last).filter(|end| outline.contains(end)));
+        let mut term = None;
+        evicted.retain(|entry| {
+            let begins_term = term.replace(entry.position.term) != Some(entry.position.term);
+            ends += usize::from(!begins_term && known_ends.contains(&entry));
+            begins_term || known_ends.contains(&entry)
+        });
+
+        assert_eq!(outline, evicted, "seed {seed}");
         assert!(outline.is_empty() || recovered.entries.len() <= 1 + max_bytes / 200);
         outlines += usize::from(!outline.is_empty());
     }
-    assert!(outlines > 20, "{outlines}");
+    assert!(outlines > 20 && ends > 0, "{outlines}, {ends}");
 }
 
 #[test]
