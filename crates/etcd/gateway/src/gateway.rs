@@ -129,7 +129,9 @@ impl Gateway {
             origin: Arc::clone(origin),
             account: Arc::clone(account),
         };
-        if needs_leader && !call.view.has_leader {
+
+        // A starting member of etcd takes no call before it has a leader. A refusal would end the watches that resume after a restart.
+        if needs_leader && call.view.is_cut_off() {
             return Err(errors::NO_LEADER);
         }
         // Each future is boxed, so that a frequent method does not pay for the size of another's.

@@ -185,6 +185,26 @@ async fn a_watch_that_is_cancelled_while_it_catches_up_does_not_stall_its_stream
     }
 }
 
+/// `etcdctl watch` asks for a leader, and exits if its resumed stream is refused.
+#[tokio::test]
+async fn a_watch_that_needs_a_leader_resumes_at_a_node_that_is_starting() {
+    let mut cluster = Cluster::start(3);
+    let revision = put(&connect(&cluster.address(1)).await, "k", "v").await;
+    cluster.kill_all();
+
+    // With this timeout, node 1 keeps the stream for minutes.
+    cluster.set_flags(&["--election-timeout", "50s..100s"]);
+    cluster.node(1).start();
+    let impatient = connect(&cluster.address(1)).await.with_metadata("hasleader", "true").unwrap();
+    let resumed = WatchCreateRequest { start_revision: revision + 1, ..of_key("k") };
+    let mut watcher = Watcher::open(&impatient, [resumed]).await;
+
+    cluster.set_flags(&[""; 0]);
+    cluster.start_all();
+    let later = put(&connect(&cluster.address(2)).await, "k", "again").await;
+    assert_eq!(watcher.events_until(later).await.len(), 1);
+}
+
 /// After "no leader" clients give up their watches, and those of Python after any error.
 #[tokio::test]
 async fn a_node_without_a_leader_ends_only_the_streams_that_need_one() {
