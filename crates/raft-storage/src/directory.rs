@@ -38,7 +38,7 @@ impl Directory {
         let names = list(disk)?;
         // First, since nothing else is valid without it.
         let path = disk.describe(hard_state::FILE_NAME);
-        let is_discarded = names.iter().any(|name| name == crate::marks::DISCARDED_NAME);
+        let is_discarded = crate::marks::is_discarded(&names);
         let lack =
             if is_discarded { "it was outdated, so the node rejoins as a new disk" } else { "the file is missing" };
         let slot = hard_state::read(disk)?.ok_or_else(|| corrupt(path.clone(), 0, lack))?;

@@ -57,6 +57,11 @@ pub fn discard_identity<D: Disk>(mut disk: D) -> Result<(), WriteError> {
     sync_names(&mut disk)
 }
 
+/// Whether [`discard_identity`] was called on the directory with these files.
+pub(crate) fn is_discarded(names: &[String]) -> bool {
+    names.iter().any(|name| name == DISCARDED_NAME)
+}
+
 /// Describes the mark of an outdated directory. Its files look intact, so nothing else shows what it lacks.
 pub(crate) fn corruption<D: Disk>(disk: &D) -> Corruption {
     let what = "the directory was rolled back or is an old copy, so it lacks votes or entries".to_owned();

@@ -49,8 +49,10 @@ pub(crate) fn read_or_repair<D: Disk>(
                 let found = error.into_corruption()?;
                 // A second read may succeed.
                 if suspected.as_ref() == Some(&found) {
+                    // A node that has given up its hard state is rebuilt in the same way, but its disk has no fault.
+                    let has_fault = !marks::is_discarded(&directory::list(disk)?);
                     repair(disk, options, None)?;
-                    repaired.get_or_insert(found);
+                    repaired = repaired.or_else(|| has_fault.then_some(found));
                 } else {
                     suspected = Some(found);
                     forget_cached(disk);
@@ -177,7 +179,7 @@ fn reinitialise<D: Disk>(
     };
 
     let names = directory::list(disk)?;
-    let is_discarded = names.iter().any(|name| name == marks::DISCARDED_NAME);
+    let is_discarded = marks::is_discarded(&names);
     set_aside::keep(disk, &names, salvaged)?;
     HardStateFile::remove(disk)?;
     marks::remove_all(disk, &names)?;

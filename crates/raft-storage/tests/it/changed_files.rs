@@ -216,9 +216,13 @@ fn a_disk_is_outdated_until_it_has_a_new_id() {
 
     raft_storage::internal::discard_identity(disk.clone()).unwrap();
     assert!(!damage().is_empty());
-    let (renewed, _) = reopen(&disk.copy_after_crash(), 3);
-    assert_eq!(renewed.mark(), None);
+    let mut disk = disk.copy_after_crash();
+    let (renewed, recovered) = reopen(&disk, 3);
+    assert_eq!((renewed.mark(), recovered.damage), (None, None));
     assert_ne!(renewed.identity(), storage.identity());
+
+    disk.remove("hard-state").unwrap();
+    assert!(reopen(&disk, 4).1.damage.is_some(), "a later loss is a fault");
 }
 
 #[test]
