@@ -121,7 +121,10 @@ impl<const WAITAOF: bool> Target for Redis<WAITAOF> {
     }
 
     async fn renew_lease(&self, id: u64) -> Result<Renewal> {
-        let ttl = self.call("EVAL", [RENEW.into(), "1".into(), lock_key(id)]).await?;
+        // A leader that was cut off closes the connections that have an unanswered write. A real client then opens another.
+        let holder = if self.requests.is_closed() { Self::connect(&self.endpoints).await? } else { self.clone() };
+
+        let ttl = holder.call("EVAL", [RENEW.into(), "1".into(), lock_key(id)]).await?;
         Ok(if ttl.is_some() { Renewal::Renewed } else { Renewal::Expired })
     }
 
