@@ -57,8 +57,11 @@ fn only_with_their_own_setting_reads_trust_the_lease_and_ping_fails_either_way()
     for (setting, expected) in [("--redis-lease-reads=true", Some("1")), ("--redis-lease-reads=false", None)] {
         let mut cluster = Cluster::start_with(3, &[&STEADY[..], &["--read-lease", "5s", setting]].concat());
         let (leader, _) = roles(&cluster);
+        // Only an entry after this configuration gives a lease.
+        cluster.node(leader).wait_for_log("leases of 5000 ms");
         let mut redis = Redis::ready(&cluster.address(leader));
         assert_eq!([redis.ask("SET key 1"), redis.ask("GET key")], ["OK", "1"]);
+
         for id in cluster.ids().into_iter().filter(|id| *id != leader) {
             cluster.node(id).kill();
         }
