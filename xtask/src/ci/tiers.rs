@@ -78,7 +78,7 @@ const LONG: &[Step] = &[
     Step::new("model checker", Xtask("model --states 400000")),
     Step::new(
         "all cases",
-        Cargo("test --workspace --exclude raftd-tests --profile slow --features whole-runs --tests"),
+        Cargo("test --workspace --exclude raftd-tests --profile slow --features whole-runs --tests --no-fail-fast"),
     )
     .with("ALL_CASES=1 DURABLE_SEEDS=200 REDB_SEEDS=10"),
     Step::new("tests of the model checker", Cargo("test --profile slow -p raftd-model --bin model")),

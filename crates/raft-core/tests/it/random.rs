@@ -9,7 +9,7 @@
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::time::Duration;
 
-use raft_core::{Config, DiskId, Effect, Input, LogIndex, MemberChange, NodeId};
+use raft_core::{Body, Config, DiskId, Effect, Input, LogIndex, MemberChange, NodeId};
 use rand_core::Rng;
 use rand_pcg::Pcg64Mcg;
 
@@ -20,11 +20,14 @@ use crate::safety::Safety;
 const SEEDS: u32 = 1_000;
 const STEPS: usize = 3_000;
 
-/// In this run entries were lost repeatedly before the faults ended.
-const LATE_TO_AGREE: [u64; 1] = [1_015_770];
+/// In the first run all disks stall during a split vote. In the second, entries are lost repeatedly before the faults end.
+const LATE_TO_AGREE: [u64; 2] = [613, 1_015_770];
 
 /// Ten times the maximum election timeout.
 const TIME_TO_AGREE: Duration = Duration::from_secs(3);
+
+/// For how long a server ignores pre-votes, at most, after its vote has waited for a stalled disk.
+const WAIT_FOR_SLOW_VOTES: Duration = Duration::from_millis(16 * 300);
 
 /// An action in one step of a run.
 #[derive(Clone, Copy, Debug)]
@@ -493,15 +496,34 @@ impl Run {
 
     fn pass_time_until(&mut self, what: &str, done: impl Fn(&Cluster) -> bool) {
         const SLICE: Duration = Duration::from_millis(5);
-        let mut time = Duration::ZERO;
+        let (mut time, mut limit) = (Duration::ZERO, TIME_TO_AGREE);
         self.cluster.stabilize();
+        self.note_events();
+
         while !done(&self.cluster) {
-            assert!(time < TIME_TO_AGREE, "not in {} ms: {what}; {:?}", time.as_millis(), self.cluster.commits());
+            assert!(time < limit, "not in {} ms: {what}; {:?}", time.as_millis(), self.cluster.commits());
             self.cluster.ids().into_iter().for_each(|id| self.cluster.pass_time(id, SLICE));
             self.cluster.stabilize();
+
+            // The time to agree begins when no server waits for slow votes any more.
+            if time <= WAIT_FOR_SLOW_VOTES && self.was_pre_vote_ignored() {
+                limit = time + TIME_TO_AGREE;
+            }
             self.note_events();
             time += SLICE;
         }
+    }
+
+    /// Whether the latest events have more pre-votes than replies to them.
+    fn was_pre_vote_ignored(&self) -> bool {
+        let sent = self.cluster.events.iter().filter_map(|event| match &event.effect {
+            Effect::Send { message, .. } if !event.lost => Some(&message.body),
+            _ => None,
+        });
+        let requests = sent.clone().filter(|body| matches!(body, Body::PreVote { .. }));
+        let replies = sent.filter(|body| matches!(body, Body::PreVoteReply { .. }));
+
+        requests.count() > replies.count()
     }
 
     fn finish(mut self) -> Outcome {

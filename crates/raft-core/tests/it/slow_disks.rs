@@ -140,7 +140,12 @@ fn slow_disks_elect_a_leader() {
             let mut run = Run::new(sync_ms, seed);
             run.await_new_leader(&format!("formation with {sync_ms:?}, seed {seed}"));
 
+            // A rival may have entered the next term before the first leader was elected, and then deposes it.
             run.pass(1_000);
+            if run.cluster.leader().is_none() {
+                run.await_new_leader(&format!("second election with {sync_ms:?}, seed {seed}"));
+            }
+
             run.lose_leader(seed % 2 == 0);
             run.await_new_leader(&format!("failover with {sync_ms:?}, seed {seed}"));
 
