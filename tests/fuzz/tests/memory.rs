@@ -5,6 +5,7 @@
 mod share;
 
 use peak_alloc::PeakAlloc;
+use raft_view::live_page;
 use raftd_fuzz::{TARGETS, seeds};
 
 #[global_allocator]
@@ -12,6 +13,8 @@ static MEMORY: PeakAlloc = PeakAlloc;
 
 /// What a target may take beside: the largest things it makes of itself are a disk and the window it is read through.
 const ITS_OWN_BYTES: usize = 512 << 10;
+/// What an HTTP connection may take beside its response.
+const CONNECTION_BYTES: usize = 128 << 10;
 /// What it may take for each byte of input.
 const FACTOR: usize = 16;
 
@@ -19,6 +22,9 @@ const FACTOR: usize = 16;
 fn memory_is_in_proportion_to_the_input() {
     let seeds = seeds::all();
     for (target, body) in TARGETS {
+        // `GET /` is answered with the live view, whose size does not depend on the input.
+        let its_own = if target == "foreign" { live_page("").capacity() + CONNECTION_BYTES } else { ITS_OWN_BYTES };
+
         for seed in seeds.iter().filter(|seed| seed.target == target) {
             // Each four bytes in turn claim to be the largest size there is.
             for at in (0..=seed.bytes.len().min(1_500)).step_by(3 * share::stride()) {
@@ -28,7 +34,7 @@ fn memory_is_in_proportion_to_the_input() {
                 let before = MEMORY.current_usage();
                 body(&bytes);
                 let taken = MEMORY.peak_usage().saturating_sub(before);
-                let most = ITS_OWN_BYTES + FACTOR * bytes.len();
+                let most = its_own + FACTOR * bytes.len();
                 assert!(
                     taken <= most,
                     "{taken} bytes for the {} of {target}'s seed {}, byte {at}",
