@@ -67,7 +67,7 @@ fn data_opens(old: &Path, new: &Path, seed: u64) -> bool {
 
 /// First the library alone changes, and then the program with it. Each node starts from a snapshot and a log of the one before.
 fn upgrades_and_rolls_back(old: &Path, new: &Path) {
-    // The release must be able to run these.
+    // Both releases must be able to run these.
     let is_plain =
         |seed: &u64| ["Json", "Set"].iter().all(|kind| !format!("{:?}", shapes::values(*seed)).contains(kind));
     let mut seeds = (0..).filter(is_plain);
@@ -86,7 +86,7 @@ fn upgrades_and_rolls_back(old: &Path, new: &Path) {
             (0..3).for_each(|node| cluster.expect(node, "intact", &format!("{written:?}")));
         }
     }
-    cluster.expect(0, "put-at-new-level 0", "ok");
+    cluster.expect(0, &format!("put-at-new-level {}", seeds.next().unwrap()), "ok");
 }
 
 /// Its processes end when it is dropped, since that closes their input.
