@@ -102,6 +102,8 @@ struct Run {
     disks_wiped: u64,
     switches: u64,
     states_lost: u64,
+    /// How often the servers needed more than [`TIME_TO_AGREE`], because they waited for slow votes.
+    late_agreements: u64,
     last_events: Vec<String>,
 }
 
@@ -117,6 +119,7 @@ struct Outcome {
     disks_wiped: u64,
     switches: u64,
     states_lost: u64,
+    late_agreements: u64,
 }
 
 impl Run {
@@ -157,6 +160,7 @@ impl Run {
             disks_wiped: 0,
             switches: 0,
             states_lost: 0,
+            late_agreements: 0,
             last_events: Vec::new(),
         }
     }
@@ -512,6 +516,7 @@ impl Run {
             self.note_events();
             time += SLICE;
         }
+        self.late_agreements += u64::from(time > TIME_TO_AGREE);
     }
 
     /// Whether the latest events have more pre-votes than replies to them.
@@ -547,6 +552,7 @@ impl Run {
             disks_wiped: self.disks_wiped,
             switches: self.switches,
             states_lost: self.states_lost,
+            late_agreements: self.late_agreements,
         }
     }
 }
@@ -571,7 +577,12 @@ fn many_seeds() {
         total.disks_wiped += outcome.disks_wiped;
         total.switches += outcome.switches;
         total.states_lost += outcome.states_lost;
+        total.late_agreements += outcome.late_agreements;
     }
+
+    // Only seed 613 is known to be late, and it may be run twice.
+    assert!(total.late_agreements <= 1 + seeds / 1_000, "{total:?}");
+
     // Runs without events would prove nothing. A few seeds need not reach the average of all.
     let scale = if seeds == u64::from(SEEDS) { seeds } else { seeds / 2 };
     assert!(total.leaders_elected as u64 > 2 * scale, "{total:?}");

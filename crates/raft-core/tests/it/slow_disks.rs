@@ -135,6 +135,8 @@ impl Run {
 
 #[test]
 fn slow_disks_elect_a_leader() {
+    let (mut runs, mut second_elections) = (0, 0);
+
     for sync_ms in SLOW_DISKS.into_iter().chain(UNEQUALLY_SLOW_DISKS) {
         for seed in 0..u64::from(share(46)) {
             let mut run = Run::new(sync_ms, seed);
@@ -144,6 +146,7 @@ fn slow_disks_elect_a_leader() {
             run.pass(1_000);
             if run.cluster.leader().is_none() {
                 run.await_new_leader(&format!("second election with {sync_ms:?}, seed {seed}"));
+                second_elections += 1;
             }
 
             run.lose_leader(seed % 2 == 0);
@@ -151,8 +154,11 @@ fn slow_disks_elect_a_leader() {
 
             run.restart_all();
             run.await_new_leader(&format!("restart with {sync_ms:?}, seed {seed}"));
+            runs += 1;
         }
     }
+
+    assert!(second_elections <= runs / 200, "{second_elections} first leaders of {runs} were deposed");
 }
 
 #[test]
