@@ -280,7 +280,7 @@ impl Exchange<'_> {
         let serving = async move {
             let Err(failure) = serving.await else { return Ok(()) };
             tokio::time::sleep(FAILURE_PAUSE).await;
-            Err(errors::resumable(failure, needs_leader))
+            Err(failure)
         };
         tokio::spawn(async move {
             let result = tokio::select! {
@@ -289,6 +289,9 @@ impl Exchange<'_> {
                 () = stopping.cancelled() => Err(errors::STOPPED),
                 () = end.closed() => return,
             };
+
+            // A starting member of etcd takes no call, so its clients try again, there or at another member.
+            let result = result.map_err(|failure| errors::resumable(failure, needs_leader && node.has_caught_up()));
             // The client may have left.
             let _ = end.send(result);
         });

@@ -259,6 +259,11 @@ impl LocalNode {
         Box::pin(ask).await
     }
 
+    /// As of the node's latest status.
+    pub(crate) fn has_caught_up(&self) -> bool {
+        lock(&self.view).is_some_and(|(view, _)| view.has_caught_up)
+    }
+
     /// Returns once the node has had no leader for longer than an election takes.
     pub(crate) async fn leader_lost(&self) {
         tokio::select! {

@@ -205,6 +205,27 @@ async fn a_watch_that_needs_a_leader_resumes_at_a_node_that_is_starting() {
     assert_eq!(watcher.events_until(later).await.len(), 1);
 }
 
+/// The other nodes may start much later, or this one may be cut off from them.
+#[tokio::test]
+async fn a_node_that_starts_alone_lets_a_watch_that_needs_a_leader_try_again() {
+    let mut cluster = Cluster::start(3);
+    let revision = put(&connect(&cluster.address(1)).await, "k", "v").await;
+    cluster.kill_all();
+
+    cluster.node(1).start();
+    let impatient = connect(&cluster.address(1)).await.with_metadata("hasleader", "true").unwrap();
+    let resumed = WatchCreateRequest { start_revision: revision + 1, ..of_key("k") };
+    let mut watcher = Watcher::open(&impatient, [resumed]).await;
+
+    let end = loop {
+        match watcher.responses.next().await {
+            Ok(response) => assert!(response.unwrap().created),
+            Err(end) => break end,
+        }
+    };
+    assert_eq!((end.code, &*end.message), (Code::Unavailable, "this node cannot reach its cluster; use another node"));
+}
+
 /// After "no leader" clients give up their watches, and those of Python after any error.
 #[tokio::test]
 async fn a_node_without_a_leader_ends_only_the_streams_that_need_one() {
