@@ -79,12 +79,19 @@ fn build_module(rustc: &Path, folder: &Path) -> Result<PathBuf> {
     // The variable would replace those flags, and the one in .cargo/config.toml.
     build.env_remove("RUSTFLAGS").env("RUSTC", rustc).env("CARGO_TARGET_DIR", folder);
     output_of(&mut build)?;
-    Ok(folder.join(TARGET).join("playground/raftd_playground.wasm"))
+
+    let module = folder.join(TARGET).join("playground/raftd_playground.wasm");
+    let bytes = fs::read(&module).with_context(|| format!("cannot read {}", module.display()))?;
+    let names_local_paths = String::from_utf8_lossy(&bytes).contains("/registry/src/");
+    ensure!(!names_local_paths, "{} has paths of this machine; set CARGO_HOME to cargo's folder", module.display());
+    Ok(module)
 }
 
 /// The messages of panics name source files. Where this machine keeps its libraries does not belong in a published file.
 fn path_remappings() -> Vec<String> {
-    let sources = PathBuf::from(env::var_os("CARGO_HOME").unwrap_or_default()).join("registry/src");
+    // Cargo sets the variable, but `.ci/run` starts this program without it.
+    let home = env::var_os("CARGO_HOME").map(PathBuf::from).or_else(|| Some(env::home_dir()?.join(".cargo")));
+    let sources = home.unwrap_or_default().join("registry/src");
     let registries = fs::read_dir(sources).into_iter().flatten().flatten();
     registries.map(|registry| format!("--remap-path-prefix={}=libraries", registry.path().display())).collect()
 }
