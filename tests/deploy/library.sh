@@ -20,12 +20,9 @@ edition = "2024"
 
 [dependencies]
 raft-node = { git = "file://$repository" }
-axum = { version = "0.8", default-features = false, features = ["http1", "tokio"] }
+$(grep -E '^(axum|postcard|redb|tempfile) = ' "$repository/Cargo.toml")
 bytes = { version = "1", features = ["serde"] }
-postcard = { version = "1", features = ["alloc"] }
-redb = "5"
 serde = { version = "1", features = ["derive"] }
-tempfile = "3"
 tokio = { version = "1", features = ["macros", "net", "rt"] }
 END
 cargo build --quiet
